@@ -1,19 +1,15 @@
-// The HTTPS client for peers: requests, streams and watches. It fails over to the next peer if a peer is unreachable.
+// The API client for peers: requests, streams and watches. It fails over to the next peer if a peer is unreachable.
 
 import type { IncomingMessage } from 'node:http';
-import { Agent, request as httpsRequest } from 'node:https';
-import { setTimeout as delay } from 'node:timers/promises';
-import { trusting, withInt64Bounds } from '../../runtime/index.ts';
+import type { Clock, Timer } from '../../runtime/index.ts';
 import { CommandFailure, EXIT, unreachablePeer } from '../shell/failure.ts';
-import { checkFolderServer } from '../kubeconfig/folder-kubeconfig.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+import { ConnectionFailure, RESPONSE_TIMEOUT_MS, type Request } from './api-transport.ts';
+import { delay, SYSTEM_PORTS, type CommandPorts } from './command-ports.ts';
 
-/**
- * A machine that does not respond in this time is unreachable. A peer that does not complete the handshake is skipped.
- */
-const CONNECT_TIMEOUT_MS = 3_000;
-/** The timeout for responses; slower commands set their own timeout. */
-const RESPONSE_TIMEOUT_MS = 30_000;
+export { headersOf, type Request } from './api-transport.ts';
+export { tlsOf } from './https-transport.ts';
+
 /** How often a request is repeated that an overloaded peer has refused, and the pause before that. */
 const OVERLOAD_RETRIES = 5;
 const OVERLOAD_RETRY_MS = 1_000;
@@ -21,24 +17,6 @@ const OVERLOAD_RETRY_MS = 1_000;
 const RESPONSE_LIMIT_BYTES = 256 * 1024 * 1024;
 
 export type Json = Readonly<Record<string, unknown>>;
-
-export interface Request {
-  readonly method?: string;
-  /** The path with its query. */
-  readonly path: string;
-  readonly body?: unknown;
-  /** A body that is sent as it is, instead of `body` as JSON. */
-  readonly text?: string;
-  readonly contentType?: string;
-  readonly accept?: string;
-  readonly timeoutMs?: number;
-  /** Leaves other zones out, whatever the peer's access says. */
-  readonly isOfOwnZone?: boolean;
-  /** Covers all zones, whatever the peer's access says. */
-  readonly isOfAllZones?: boolean;
-  /** The server's warnings are not shown, because the user did not write the object. */
-  readonly isQuiet?: boolean;
-}
 
 export interface Client {
   /** Returns the JSON answer. Throws a CommandFailure: the API's error, or unreachable. */
@@ -51,6 +29,8 @@ export interface Client {
   readonly peer: () => PeerAccess;
   /** Prints a sentence to standard error. A session prints each sentence once. */
   readonly note: (sentence: string) => void;
+  /** The clock by which callers wait for the peer. */
+  readonly clock: Clock;
   readonly close: () => void;
 }
 
@@ -62,138 +42,34 @@ export interface ClientOptions {
   readonly note: (sentence: string) => void;
   /** Sees every response before its body is read, and may throw. */
   readonly onResponse?: (response: IncomingMessage) => void;
-}
-
-/** The TLS options, for requests and for WebSockets. Throws for a server that this access must not be used with. */
-export function tlsOf(peer: PeerAccess): Record<string, unknown> {
-  // --peer, a redirect or a Peer object may name a server that the kubeconfig does not.
-  if (peer.foundIn !== undefined) checkFolderServer(peer.foundIn, peer.server);
-  return {
-    ...trusting(peer.authority),
-    ...(peer.certificate === undefined ? {} : { cert: peer.certificate }),
-    ...(peer.key === undefined ? {} : { key: peer.key }),
-    ...(peer.serverName === undefined ? {} : { servername: peer.serverName }),
-    rejectUnauthorized: !peer.skipVerification,
-  };
-}
-
-/** The headers of every request and WebSocket. */
-export const headersOf = ({ token, currentToken, zones }: PeerAccess): Record<string, string> => ({
-  ...(token !== undefined && { authorization: `Bearer ${currentToken?.() ?? token}` }),
-  ...(zones !== undefined && { 'skein-zones': zones }),
-});
-
-/** A failure before any HTTP answer. `mayBeDone` is false when the request surely did not arrive. */
-class ConnectionFailure extends Error {
-  readonly mayBeDone: boolean;
-  constructor(message: string, mayBeDone: boolean, cause?: unknown) {
-    super(message, { cause });
-    this.mayBeDone = mayBeDone;
-  }
-}
-
-const CERTIFICATE_CODES = /CERT|SELF_SIGNED|UNABLE_TO_VERIFY|ALTNAME/;
-
-function reasonOf(error: NodeJS.ErrnoException, peer: PeerAccess): string {
-  const { code = '', message } = error;
-  if (code === 'ECONNREFUSED') return 'connection refused';
-  if (code === 'ENOTFOUND') return 'its name cannot be resolved';
-  if (code === 'EHOSTUNREACH' || code === 'ENETUNREACH') return 'no route to host';
-  // A peer answers with this TLS alert when it cannot pass the connection on to another zone.
-  if (message.includes('alert internal error')) return 'that peer cannot reach the zone';
-  if (CERTIFICATE_CODES.test(code)) {
-    return (
-      `its certificate is not trusted (${message}); the kubeconfig may belong to another cluster, ` +
-      `or the certificate does not name ${new URL(peer.server).hostname}`
-    );
-  }
-  return message === '' ? code : message;
-}
-
-/** `hasNext` is true if another peer can be tried when this peer is slow. */
-function send(
-  agent: Agent,
-  peer: PeerAccess,
-  request: Request,
-  hasNext: boolean,
-  signal?: AbortSignal,
-): Promise<IncomingMessage> {
-  const text =
-    request.body === undefined ? request.text : withInt64Bounds(JSON.stringify(request.body));
-  const body = text === undefined ? undefined : Buffer.from(text);
-  return new Promise((resolve, reject) => {
-    let connected = false;
-    const fail = (message: string, cause?: unknown): void => {
-      clearTimeout(timer);
-      outgoing.destroy();
-      reject(new ConnectionFailure(message, connected, cause));
-    };
-    const outgoing = httpsRequest(new URL(request.path, peer.server), {
-      agent,
-      method: request.method ?? 'GET',
-      headers: {
-        accept: request.accept ?? 'application/json',
-        'user-agent': 'skein',
-        ...headersOf(peer),
-        ...(request.isOfOwnZone === true && { 'skein-zones': 'own' }),
-        ...(request.isOfAllZones === true && { 'skein-zones': 'all' }),
-        ...(body === undefined
-          ? {}
-          : {
-              'content-type': request.contentType ?? 'application/json',
-              'content-length': String(body.length),
-            }),
-      },
-    });
-    // The signal is not passed as an option of the request: that would emit an error on the connection, for which
-    // nobody listens once the response is read.
-    const end = (): void => void outgoing.destroy();
-    signal?.addEventListener('abort', end, { once: true });
-    outgoing.on('close', () => signal?.removeEventListener('abort', end));
-    if (signal?.aborted === true) end();
-    let timer: NodeJS.Timeout | undefined;
-    const allow = (limitMs: number, before = ''): void => {
-      clearTimeout(timer);
-      timer = setTimeout(() => fail(`${before}no response within ${limitMs / 1_000} s`), limitMs);
-    };
-    const onConnected = (): void => {
-      connected = true;
-      allow(request.timeoutMs ?? RESPONSE_TIMEOUT_MS, 'connected, but ');
-    };
-    allow(CONNECT_TIMEOUT_MS);
-    outgoing.on('socket', (socket) => {
-      if (outgoing.reusedSocket) return onConnected();
-      // The machine accepted the TCP connection, so the peer is only busy and gets more time.
-      if (!hasNext) socket.once('connect', () => allow(RESPONSE_TIMEOUT_MS));
-      socket.once('secureConnect', onConnected);
-    });
-    outgoing.on('error', (error) => fail(reasonOf(error, peer), error));
-    outgoing.on('response', (response) => {
-      clearTimeout(timer);
-      resolve(response);
-    });
-    outgoing.end(body);
-  });
+  /** Default: real time and HTTPS. */
+  readonly ports?: CommandPorts | undefined;
 }
 
 /** Fails if no byte arrives for `timeoutMs`, as when the peer is paused after it has sent the headers. */
 async function readText(
+  clock: Clock,
   response: IncomingMessage,
   timeoutMs = RESPONSE_TIMEOUT_MS,
 ): Promise<string> {
-  const idle = setTimeout(
-    () => response.destroy(new Error(`no data for ${timeoutMs / 1_000} s`)),
-    timeoutMs,
-  ).unref();
-  response.once('close', () => clearTimeout(idle));
+  const startIdleTimer = (): Timer =>
+    clock.setTimer(timeoutMs, () =>
+      response.destroy(new Error(`no data for ${timeoutMs / 1_000} s`)),
+    );
+  let idle = startIdleTimer();
   const chunks: Buffer[] = [];
   let length = 0;
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    idle.refresh();
-    length += chunk.length;
-    if (length > RESPONSE_LIMIT_BYTES)
-      throw new Error(`the response exceeds ${RESPONSE_LIMIT_BYTES} bytes`);
-    chunks.push(chunk);
+  try {
+    for await (const chunk of response as AsyncIterable<Buffer>) {
+      idle.cancel();
+      idle = startIdleTimer();
+      length += chunk.length;
+      if (length > RESPONSE_LIMIT_BYTES)
+        throw new Error(`the response exceeds ${RESPONSE_LIMIT_BYTES} bytes`);
+      chunks.push(chunk);
+    }
+  } finally {
+    idle.cancel();
   }
   return Buffer.concat(chunks).toString('utf8');
 }
@@ -254,13 +130,9 @@ function refusal(code: number, text: string, peer: PeerAccess): CommandFailure {
 
 /** Connects only when needed, and keeps connections for later requests until `close`. */
 export function createClient(options: ClientOptions): Client {
-  const agents = new Map<PeerAccess, Agent>();
+  const { clock, createTransport } = options.ports ?? SYSTEM_PORTS;
+  const transport = createTransport();
   let order = [...options.peers];
-  const agentOf = (peer: PeerAccess): Agent => {
-    const agent = agents.get(peer) ?? new Agent({ keepAlive: true, ...tlsOf(peer) });
-    agents.set(peer, agent);
-    return agent;
-  };
 
   /** A request that may already have been executed is retried only if repeating it is harmless. */
   const mayRepeat = (request: Request, failure: ConnectionFailure): boolean =>
@@ -272,7 +144,7 @@ export function createClient(options: ClientOptions): Client {
     for (const peer of inTurn) {
       const hasNext = options.mayMoveOn && peer !== inTurn.at(-1);
       try {
-        const response = await send(agentOf(peer), peer, request, hasNext, signal);
+        const response = await transport.send(peer, request, { hasNext, signal });
         order = [peer, ...order.filter((other) => other !== peer)];
         return response;
       } catch (error) {
@@ -308,7 +180,7 @@ export function createClient(options: ClientOptions): Client {
     const server = new URL(location).origin;
     const peer = { ...order[0]!, name: server, server };
     try {
-      return await send(agentOf(peer), peer, request, false, signal);
+      return await transport.send(peer, request, { hasNext: false, signal });
     } catch (error) {
       if (!(error instanceof ConnectionFailure)) throw error;
       const message = `${order[0]!.server} redirected to ${server}, which cannot be reached from here`;
@@ -341,17 +213,17 @@ export function createClient(options: ClientOptions): Client {
     }
     const code = response.statusCode ?? 0;
     if (code >= 200 && code < 300) return response;
-    const failure = refusal(code, await readText(response), order[0]!);
+    const failure = refusal(code, await readText(clock, response), order[0]!);
     if (failure.status?.isShed !== true || retries === 0) throw failure;
     options.note('The zone is overloaded; trying again.');
-    await delay(OVERLOAD_RETRY_MS);
+    await delay(clock, OVERLOAD_RETRY_MS);
     return open(request, signal, retries - 1);
   };
 
   return {
     json: async <T>(request: Request) => {
       const response = await open(request);
-      const text = await readText(response, request.timeoutMs).catch((error: unknown) => {
+      const text = await readText(clock, response, request.timeoutMs).catch((error: unknown) => {
         throw unreachablePeer(`The response from ${order[0]!.server} was interrupted.`, error);
       });
       return JSON.parse(text) as T;
@@ -360,8 +232,7 @@ export function createClient(options: ClientOptions): Client {
     answer: requestStream,
     peer: () => order[0]!,
     note: options.note,
-    close: () => {
-      for (const agent of agents.values()) agent.destroy();
-    },
+    clock,
+    close: transport.close,
   };
 }

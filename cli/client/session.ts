@@ -3,7 +3,7 @@
 import { peerServers } from './peer-servers.ts';
 import type { IncomingMessage } from 'node:http';
 import type { Arguments } from '../shell/flags.ts';
-import { createClient, type Client } from './client.ts';
+import { createClient, type Client, type ClientOptions } from './client.ts';
 import { withCredentials } from '../kubeconfig/credential-program.ts';
 import {
   asFailure,
@@ -71,8 +71,12 @@ interface PeerObject {
 }
 
 /** Asks the known peers for the address of the peer with this name. */
-async function locate(peers: readonly PeerAccess[], name: string, note: (message: string) => void) {
-  const client = createClient({ peers, mayMoveOn: true, note });
+async function locate(
+  peers: readonly PeerAccess[],
+  name: string,
+  options: Pick<ClientOptions, 'note' | 'ports'>,
+) {
+  const client = createClient({ ...options, peers, mayMoveOn: true });
   try {
     const path = `/apis/skein.dev/v1/peers/${encodeURIComponent(name)}`;
     const { status } = await client.json<PeerObject>({ path });
@@ -125,7 +129,7 @@ function createClients(terminal: Terminal) {
   const open = (peers: readonly PeerAccess[], mayMoveOn = true): Client => {
     const isAll = peers[0]!.zones === 'all' || peers[0]!.serverName === ALL_ZONES_SERVER_NAME;
     const onResponse = (response: IncomingMessage): void => observe(isAll, response);
-    opened.push(createClient({ peers, mayMoveOn, note, onResponse }));
+    opened.push(createClient({ peers, mayMoveOn, note, onResponse, ports: terminal.ports }));
     return opened.at(-1)!;
   };
   return { open, note, seen, close: () => opened.forEach((client) => client.close()) };
@@ -152,6 +156,7 @@ async function entryOf(
   terminal: Terminal,
   { open, note }: Clients,
 ): Promise<Entry> {
+  const { ports } = terminal;
   const flag = args.text('kubeconfig');
   const read = loadKubeconfig(flag, terminal);
   const foundIn = folderKubeconfig(flag, terminal);
@@ -164,14 +169,19 @@ async function entryOf(
   if (precedence !== undefined) note(precedence);
   const known = await withCredentials(choice.peers, terminal);
   const peers =
-    choice.unknownName === undefined ? known : [await locate(known, choice.unknownName, note)];
+    choice.unknownName === undefined
+      ? known
+      : [await locate(known, choice.unknownName, { note, ports })];
   const contexts = zoneContexts(file.peers, peers[0]!);
   const lost = zoneOfServerName(peers[0]!.serverName);
   if (choice.isExplicit || lost === undefined || contexts.size < 2) return { peers, contexts };
   const own = open(peers);
   const why = await whyUnreachable(own);
   if (why === undefined) return { peers: [...new Set([own.peer(), ...peers])], contexts };
-  const found = await firstReachable([...contexts].filter(([zone]) => zone !== lost));
+  const found = await firstReachable(
+    [...contexts].filter(([zone]) => zone !== lost),
+    ports,
+  );
   if (found === undefined) throw why;
   note(`Zone ${lost} cannot be reached; asking zone ${found.zone} instead.`);
   const peer = { ...found.peer, namespace: peers[0]!.namespace };

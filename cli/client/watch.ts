@@ -5,9 +5,8 @@
 //     └---------------------------------------------------┘
 
 import type { IncomingMessage } from 'node:http';
-import { setTimeout as delay } from 'node:timers/promises';
-import { abortWithin } from '../../runtime/index.ts';
 import type { Client } from './client.ts';
+import { delay, repeatUntilAborted } from './command-ports.ts';
 import { asFailure, CommandFailure, EXIT, refused } from '../shell/failure.ts';
 import { pathOf, type Resource } from './resources.ts';
 
@@ -99,7 +98,7 @@ async function endIfUnreachable(
   const peer = client.peer();
   try {
     while (client.peer() === peer) {
-      await delay(intervalMs, undefined, { signal });
+      await delay(client.clock, intervalMs, signal);
       const probe = { path: '/version', timeoutMs: intervalMs, isOfOwnZone: true };
       (await client.answer(probe, signal)).resume();
     }
@@ -155,7 +154,12 @@ export async function waitUntil(
   isDone: (object: ApiObject | undefined) => boolean,
   what: string,
 ): Promise<void> {
-  const signal = abortWithin(interrupted, timeoutMs);
+  const ended = new AbortController();
+  const { signal } = ended;
+  const end = (): void => ended.abort();
+  const deadline = client.clock.setTimer(timeoutMs, end);
+  interrupted.addEventListener('abort', end);
+  if (interrupted.aborted) end();
   const fieldSelector = `metadata.name=${name}`;
   const collection = pathOf(resource, namespace);
   let obstacle: string | undefined;
@@ -164,11 +168,11 @@ export async function waitUntil(
     obstacle = deletionObstacle(object);
     return isDone(object);
   };
-  const noting = setInterval(() => {
+  void repeatUntilAborted(client.clock, NOTE_INTERVAL_MS, signal, () => {
     if (obstacle !== undefined && obstacle !== noted)
       client.note(`Waiting for ${what}. ${obstacle}`);
     noted = obstacle;
-  }, NOTE_INTERVAL_MS);
+  });
   try {
     while (!signal.aborted) {
       try {
@@ -184,10 +188,12 @@ export async function waitUntil(
         if (isUnreachable(error)) obstacle = asFailure(error).message;
         else if (!isExpired(error)) throw asFailure(error);
       }
-      await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
+      await delay(client.clock, RETRY_MS, signal).catch(() => undefined);
     }
   } finally {
-    clearInterval(noting);
+    deadline.cancel();
+    interrupted.removeEventListener('abort', end);
+    end();
   }
   if (interrupted.aborted) throw refused('Interrupted.');
   const timedOut = `Timed out after ${Math.ceil(timeoutMs / 1_000)} s waiting for ${what}.`;
@@ -231,7 +237,7 @@ export async function* watchFrom(
       if (isExpired(error)) version = '';
       else client.note(`${asFailure(error).message} Still trying.`);
     }
-    await delay(RETRY_MS, undefined, { signal: interrupted }).catch(() => undefined);
+    await delay(client.clock, RETRY_MS, interrupted).catch(() => undefined);
   }
 }
 

@@ -130,9 +130,9 @@ export const deleteCommand: Command = {
         if (!isNotFound(error) || args.isSet('ignore-not-found') !== true) throw error;
       }
     });
-    const until = performance.now() + timeoutSeconds * 1_000;
+    const until = client.clock.monotonicMs() + timeoutSeconds * 1_000;
     for (const one of args.isSet('wait') === false ? [] : waiting) {
-      const timeoutMs = Math.max(1_000, Math.round(until - performance.now()));
+      const timeoutMs = Math.max(1_000, Math.round(until - client.clock.monotonicMs()));
       await waitUntil(
         client,
         { ...one, timeoutMs, interrupted: terminal.interrupted },

@@ -3,8 +3,8 @@
 //   cordon --> pods of the node --> each: evict --429: a budget forbids--> again a little later
 //                                         └--accepted--> wait until it is gone
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Command, Invocation } from '../shell/command.ts';
+import { delay, portsOf } from '../client/command-ports.ts';
 import { CommandFailure, EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import { localClaims } from '../storage/local-data.ts';
 import { pathOf } from '../client/resources.ts';
@@ -83,13 +83,13 @@ async function evict(invocation: Invocation, pod: ApiObject, untilMs: number): P
       const isForbidden = error instanceof CommandFailure && error.status?.code === 429;
       if (!isForbidden) throw error;
       const obstacle = `pod ${label(pod)}: ${error.message}`;
-      if (performance.now() > untilMs)
+      if (client.clock.monotonicMs() > untilMs)
         throw refused(`Timed out, and the node stays cordoned: ${obstacle}`, error.status);
       client.note(`${obstacle}; retrying`);
-      await delay(RETRY_MS, undefined, { signal: terminal.interrupted });
+      await delay(client.clock, RETRY_MS, terminal.interrupted);
     }
   }
-  const timeoutMs = Math.max(1_000, Math.round(untilMs - performance.now()));
+  const timeoutMs = Math.max(1_000, Math.round(untilMs - client.clock.monotonicMs()));
   await waitUntil(
     client,
     { resource: pods, namespace, name, timeoutMs, interrupted: terminal.interrupted },
@@ -121,12 +121,12 @@ async function drain(invocation: Invocation, node: string, deadlineMs: number): 
   const movesVolumes = args.isSet('move-volumes') === true;
   let untilMs = deadlineMs;
   if (movesVolumes) {
-    const startMs = performance.now();
+    const startMs = client.clock.monotonicMs();
     await moveVolumesOff(client, node, terminal).catch((error: unknown) => {
       terminal.err(`The node stays cordoned. To undo that, run: skein uncordon ${node}\n`);
       throw error;
     });
-    untilMs += performance.now() - startMs;
+    untilMs += client.clock.monotonicMs() - startMs;
     going = await evictable();
   }
   const claims = await localClaims(client, known, node);
@@ -168,7 +168,7 @@ export const drainCommand: Command = {
     if (seconds === undefined) {
       throw wrongUsage(`--timeout ${JSON.stringify(timeout)} is not a time such as 2m.`, 'drain');
     }
-    let untilMs = performance.now() + seconds * 1_000;
+    let untilMs = portsOf(invocation.terminal).clock.monotonicMs() + seconds * 1_000;
     for (const name of names) untilMs = await drain(invocation, name, untilMs);
     return EXIT.done;
   },

@@ -1,7 +1,7 @@
 // `skein move`: shows where a namespace's geo-replicated volumes are written, and moves them to another zone.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '../client/client.ts';
+import { delay } from '../client/command-ports.ts';
 import { formatValue, outputFormat } from '../output/object-output.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { confirm } from '../shell/confirmation.ts';
@@ -151,11 +151,11 @@ export async function awaitWorkloads(
   client: Client,
   namespace: string,
 ): Promise<Move> {
-  for (const endMs = performance.now() + START_TIMEOUT_MS; ;) {
+  for (const endMs = client.clock.monotonicMs() + START_TIMEOUT_MS; ;) {
     const move = await client.json<Move>({ path: movePath(namespace) });
     if (move.status.phase !== 'Replicating') await followMove(invocation, client, move);
-    else if (move.status.notReady === undefined || performance.now() > endMs) return move;
-    await delay(POLL_INTERVAL_MS, undefined, { signal: invocation.terminal.interrupted });
+    else if (move.status.notReady === undefined || client.clock.monotonicMs() > endMs) return move;
+    await delay(client.clock, POLL_INTERVAL_MS, invocation.terminal.interrupted);
   }
 }
 
@@ -182,7 +182,7 @@ export async function followMove(
       if (!printed.has(line)) terminal.err(`${line}\n`);
       printed.add(line);
     }
-    await delay(POLL_INTERVAL_MS, undefined, { signal: terminal.interrupted });
+    await delay(client.clock, POLL_INTERVAL_MS, terminal.interrupted);
   }
 }
 

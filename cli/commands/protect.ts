@@ -192,7 +192,7 @@ export const protectCommand: Command = {
     const { client } = await session();
     await requireNamespace(client, namespace);
     if (given === 'nothing') {
-      if (!isDryRun) await storeGoal(client, namespace, undefined);
+      if (!isDryRun) await storeGoal(invocation, client, namespace, undefined);
       terminal.out(
         `${namespace} has no goal any more. Its volumes keep their classes, and it keeps its zones and its automatic failover.${isDryRun ? ' (dry run)' : ''}\n`,
       );

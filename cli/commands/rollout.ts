@@ -1,7 +1,8 @@
 // `skein rollout`: shows the progress of a workload's change, and undoes it.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '../client/client.ts';
+import type { Clock } from '../../runtime/index.ts';
+import { repeatUntilAborted } from '../client/command-ports.ts';
 import { listFindings } from '../client/findings.ts';
 import { findingText } from '../output/finding-text.ts';
 import { namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
@@ -60,7 +61,7 @@ function causePrinter(
     );
     for (const finding of findings) {
       const key = `${finding.metadata.name} ${finding.status.rule}`;
-      if (!printed.has(key)) terminal.err(findingText(finding, Date.now()));
+      if (!printed.has(key)) terminal.err(findingText(finding, client.clock.wallMs()));
       printed.add(key);
     }
   };
@@ -68,14 +69,12 @@ function causePrinter(
 
 /** Calls `print` at intervals while `wait` runs, and once more if it fails. */
 async function waitWithCauses(
+  clock: Clock,
   wait: () => Promise<void>,
   print: () => Promise<void>,
 ): Promise<void> {
   const ended = new AbortController();
-  void (async () => {
-    while (await delay(FINDINGS_INTERVAL_MS, true, { signal: ended.signal }).catch(() => false))
-      await print();
-  })();
+  void repeatUntilAborted(clock, FINDINGS_INTERVAL_MS, ended.signal, print);
   try {
     await wait();
   } catch (error) {
@@ -116,13 +115,17 @@ const statusCommand: Command = {
     };
     const printCauses = causePrinter(workload, invocation);
     let isComplete = true;
-    await waitWithCauses(async () => {
-      if (isDone(await client.json<ApiObject>({ path }))) return;
-      isComplete = args.isSet('watch') !== false;
-      if (!isComplete) return printCauses();
-      const wait = { timeoutMs: seconds * 1_000, interrupted: terminal.interrupted };
-      await waitUntil(client, { ...workload, ...wait }, isDone, `${label} to roll out`);
-    }, printCauses);
+    await waitWithCauses(
+      client.clock,
+      async () => {
+        if (isDone(await client.json<ApiObject>({ path }))) return;
+        isComplete = args.isSet('watch') !== false;
+        if (!isComplete) return printCauses();
+        const wait = { timeoutMs: seconds * 1_000, interrupted: terminal.interrupted };
+        await waitUntil(client, { ...workload, ...wait }, isDone, `${label} to roll out`);
+      },
+      printCauses,
+    );
     if (!isComplete) return EXIT.done;
     terminal.out(`${label} successfully rolled out\n`);
     return EXIT.done;
@@ -137,7 +140,9 @@ const restartCommand: Command = {
   asksPeer: true,
   run: async (invocation) => {
     const { client, path, label } = await workloadOf(invocation);
-    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
+    const annotations = {
+      'kubectl.kubernetes.io/restartedAt': new Date(client.clock.wallMs()).toISOString(),
+    };
     await client.json({
       method: 'PATCH',
       path,

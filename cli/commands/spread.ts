@@ -1,8 +1,8 @@
 // `skein spread`: spreads a namespace over several zones, and shows the result.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { PLACEMENT_FIELDS, type PlacementSpec } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
+import { delay } from '../client/command-ports.ts';
 import type { Command } from '../shell/command.ts';
 import { asFailure, EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import type { ZoneObject } from './zones.ts';
@@ -114,7 +114,7 @@ async function answered(client: Client, path: string, placed: Placement): Promis
     found.status?.conditions?.some(({ reason = '' }) => TRANSIENT_REASONS.includes(reason)) !==
       true;
   for (let waited = 0; waited < AGREEMENT_TIMEOUT_MS && !isAnswered(); waited += POLL_INTERVAL_MS) {
-    await delay(POLL_INTERVAL_MS);
+    await delay(client.clock, POLL_INTERVAL_MS);
     found = await client.json<Placement>({ path: `${path}/placement` });
   }
   return found;

@@ -62,7 +62,7 @@ export const zonesLateCommand: Command = {
         const { kind, namespace, name } = edit.spec;
         const object = `${kind.toLowerCase()}/${name}`;
         const { foundAt, why = 'it has not been replayed yet' } = edit.status;
-        return [namespace, object, whatOf(edit), ageText(foundAt, Date.now()), why];
+        return [namespace, object, whatOf(edit), ageText(foundAt, client.clock.wallMs()), why];
       });
       terminal.out(
         formatTable([['NAMESPACE', 'OBJECT', 'WAS', 'FOUND', 'WHY IT IS NOT THERE'], ...rows]),

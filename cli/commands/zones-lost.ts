@@ -2,9 +2,9 @@
 //
 //   show the loss --> ask --> recover the vote if needed --> fail over --> remove the zone --> wait for pods and standbys
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Forecast } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
+import { delay } from '../client/command-ports.ts';
 import { fetchForecast } from '../output/forecast-text.ts';
 import { formatTable } from '../output/table.ts';
 import type { Command, Invocation } from '../shell/command.ts';
@@ -109,14 +109,14 @@ async function confirmLoss(
 
 /** The removal of a home zone is refused until its lease has expired. */
 async function removeZone({ terminal }: Invocation, client: Client, zone: string): Promise<void> {
-  for (const endMs = performance.now() + REMOVAL_TIMEOUT_MS; ;) {
+  for (const endMs = client.clock.monotonicMs() + REMOVAL_TIMEOUT_MS; ;) {
     try {
       await changeZones(client, { remove: zone });
       return;
     } catch (error) {
-      if (!isConflict(error) || performance.now() > endMs) throw error;
+      if (!isConflict(error) || client.clock.monotonicMs() > endMs) throw error;
     }
-    await delay(POLL_INTERVAL_MS, undefined, { signal: terminal.interrupted });
+    await delay(client.clock, POLL_INTERVAL_MS, terminal.interrupted);
   }
 }
 
@@ -128,15 +128,15 @@ async function awaitStandby(
   lost: string,
   hasOthers: boolean,
 ): Promise<Move> {
-  for (const endMs = performance.now() + STANDBY_TIMEOUT_MS; ;) {
+  for (const endMs = client.clock.monotonicMs() + STANDBY_TIMEOUT_MS; ;) {
     const move = await client.json<Move>({ path: `${MOVES}/${namespace}` });
     const { standbys, protection } = move.status;
     const isSettled =
       standbys.every(({ zone }) => zone !== lost) &&
       (!hasOthers ||
         !['Lagging', 'FirstTransfer', 'StandbyUnreachable'].includes(protection?.reason ?? ''));
-    if (isSettled || performance.now() > endMs) return move;
-    await delay(POLL_INTERVAL_MS, undefined, { signal: terminal.interrupted });
+    if (isSettled || client.clock.monotonicMs() > endMs) return move;
+    await delay(client.clock, POLL_INTERVAL_MS, terminal.interrupted);
   }
 }
 

@@ -115,7 +115,7 @@ export const zonesCommand: Command = {
       terminal.out(formatObjects(objects, format, false));
       return EXIT.done;
     }
-    terminal.out(zonesTable(items));
+    terminal.out(zonesTable(items, client.clock.wallMs()));
     terminal.err(zonesAdvice(items));
     return EXIT.done;
   },

@@ -1,6 +1,7 @@
 // Continues in another zone of the kubeconfig when the zone of its current context cannot be reached.
 
 import { createClient, type Client, type Request } from '../client/client.ts';
+import type { CommandPorts } from '../client/command-ports.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 import { asFailure, EXIT, isForbidden, isNotFound, unreachablePeer } from '../shell/failure.ts';
 import type { CommandFailure } from '../shell/failure.ts';
@@ -36,6 +37,7 @@ export async function whyUnreachable(client: Client): Promise<CommandFailure | u
 /** The first of the zones that responds. */
 export async function firstReachable(
   zones: readonly (readonly [string, readonly PeerAccess[]])[],
+  ports?: CommandPorts,
 ): Promise<{ readonly zone: string; readonly peer: PeerAccess } | undefined> {
   const ask = async ([zone, peers]: (typeof zones)[number]) => {
     // A zone that is alive answers at its own address, which is its first context.
@@ -43,6 +45,7 @@ export async function firstReachable(
       peers: peers.slice(0, 1),
       mayMoveOn: false,
       note: () => undefined,
+      ports,
     });
     const failure = await whyUnreachable(client).finally(client.close);
     return failure === undefined ? { zone, peer: client.peer() } : undefined;

@@ -1,6 +1,5 @@
 // Brings a namespace to its survival goal: stores the goal, spreads the namespace, converts its claims, and waits.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type {
   Gap,
   PlacementSpec,
@@ -9,6 +8,7 @@ import type {
   VolumeMoveObject,
 } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
+import { delay, portsOf } from '../client/command-ports.ts';
 import { spreadCommand } from '../commands/spread.ts';
 import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
@@ -54,11 +54,12 @@ export function refuseUnless(prerequisites: readonly Gap[], { namespace, survive
 
 /** Removes the goal for undefined. */
 export async function storeGoal(
+  { terminal }: Invocation,
   client: Client,
   namespace: string,
   survive: SurvivalGoal | undefined,
 ): Promise<void> {
-  const { SURVIVE } = await import('../../actors/index.ts');
+  const { SURVIVE } = await portsOf(terminal).loadModule(import('../../actors/index.ts'));
   const body = { metadata: { annotations: { [SURVIVE]: survive ?? null } } };
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}`;
   await client
@@ -79,7 +80,7 @@ export async function adoptGoal(
   { storedGoal }: Survival,
 ): Promise<void> {
   const { namespace, survive, maxDataLoss } = goal;
-  if (storedGoal !== survive) await storeGoal(client, namespace, survive);
+  if (storedGoal !== survive) await storeGoal(invocation, client, namespace, survive);
   if (survive !== 'zone') return;
   const { items } = await client.json<{
     readonly items: readonly { readonly spec: PlacementSpec }[];
@@ -137,7 +138,9 @@ export async function convertClaims(
   survival: Survival,
   onMoved: (move: VolumeMoveObject) => void,
 ): Promise<void> {
-  const { GOAL_CLASSES } = await import('../../actors/index.ts');
+  const { GOAL_CLASSES } = await portsOf(invocation.terminal).loadModule(
+    import('../../actors/index.ts'),
+  );
   const conversions = await conversionsOf(invocation, goal, survival);
   const start = (
     { client, claims }: (typeof conversions)[number],
@@ -164,9 +167,9 @@ export async function awaitGoal(
   timeoutMs: number,
 ): Promise<Survival> {
   const printed = new Set<string>();
-  for (const startMs = performance.now(); ;) {
+  for (const startMs = client.clock.monotonicMs(); ;) {
     const survival = await survivalOf(client, goal);
-    const waitedMs = performance.now() - startMs;
+    const waitedMs = client.clock.monotonicMs() - startMs;
     const pending = survival.gaps.find(({ isTemporary }) => isTemporary === true);
     if (survival.isMet || waitedMs >= timeoutMs || (pending === undefined && waitedMs >= SETTLE_MS))
       return survival;
@@ -174,7 +177,7 @@ export async function awaitGoal(
       terminal.err(`Waiting: ${pending.why}\n`);
       printed.add(pending.why);
     }
-    await delay(POLL_INTERVAL_MS, undefined, { signal: terminal.interrupted });
+    await delay(client.clock, POLL_INTERVAL_MS, terminal.interrupted);
   }
 }
 

@@ -1,5 +1,7 @@
 // The input and output of a command as an interface, so that tests can take the user's place.
 
+import type { CommandPorts } from '../client/command-ports.ts';
+
 /** The environment of one call of the program. */
 export interface Terminal {
   readonly out: (text: string) => void;
@@ -19,6 +21,8 @@ export interface Terminal {
   readonly interrupted: AbortSignal;
   /** From now on, the command continues even if nobody can read its output. */
   readonly goOnUnread: () => void;
+  /** Default: real time and HTTPS. */
+  readonly ports?: CommandPorts;
 }
 
 /** Reads all of standard input. Rejects above `limitBytes`. */

@@ -1,8 +1,8 @@
 // Starts a volume move and follows it. The cluster does the work, so an interrupted command stops nothing.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { MoveSpec, VolumeMoveObject } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
+import { delay } from '../client/command-ports.ts';
 import { binaryBytesText } from '../output/amounts.ts';
 import { asFailure, EXIT, refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
@@ -71,22 +71,22 @@ export async function followMove(
   const { namespace, name } = started.metadata;
   const printed = new Set<string | undefined>([undefined]);
   let move = started;
-  let smoothMs = performance.now();
-  for (let answeredMs = performance.now(); !hasEnded(move);) {
+  let smoothMs = client.clock.monotonicMs();
+  for (let answeredMs = client.clock.monotonicMs(); !hasEnded(move);) {
     const { message } = move.status;
-    if (message === undefined) smoothMs = performance.now();
-    const isBrief = message !== undefined && performance.now() - smoothMs < BRIEF_WAIT_MS;
+    if (message === undefined) smoothMs = client.clock.monotonicMs();
+    const isBrief = message !== undefined && client.clock.monotonicMs() - smoothMs < BRIEF_WAIT_MS;
     const text = isBrief ? undefined : progressText(move);
     if (!printed.has(text)) terminal.err(`${claimsOfMove(move)}: ${text}\n`);
     printed.add(text);
     try {
-      await delay(POLL_INTERVAL_MS, undefined, { signal: terminal.interrupted });
+      await delay(client.clock, POLL_INTERVAL_MS, terminal.interrupted);
       move = await client.json<VolumeMoveObject>({ path: movePath(namespace, name) });
-      answeredMs = performance.now();
+      answeredMs = client.clock.monotonicMs();
     } catch (error) {
       const isPassing =
         !terminal.interrupted.aborted && asFailure(error).exitCode === EXIT.unreachable;
-      if (isPassing && performance.now() - answeredMs < UNREACHABLE_TIMEOUT_MS) continue;
+      if (isPassing && client.clock.monotonicMs() - answeredMs < UNREACHABLE_TIMEOUT_MS) continue;
       terminal.err(
         `The move goes on. Repeat this command to follow it, or run: skein volumes move ${name} -n ${namespace} --cancel\n`,
       );
