@@ -6,6 +6,12 @@ import type { OpenedParts } from '../resources/peer-parts.ts';
 import type { SafeMode } from './crash-history.ts';
 import type { NodeSettings } from '../node/containers/node-status/node-object.ts';
 
+/** Long timeouts that a simulation shortens, so that it reaches what follows them in less virtual time. */
+export interface PeerTimeouts {
+  /** After how long an unreachable or misplaced standby is replaced. */
+  readonly standbyMs?: number;
+}
+
 export interface PeerOptions extends NodeSettings {
   readonly name: string;
   readonly zone: string;
@@ -35,6 +41,7 @@ export interface PeerOptions extends NodeSettings {
   readonly api: () => string;
   /** Called as soon as the log is open, before this peer registers its Node. Admission becomes active here. */
   readonly onParts?: (deps: OpenedParts) => Promise<void>;
+  readonly timeouts?: PeerTimeouts | undefined;
   /** Aborts the start. */
   readonly signal?: AbortSignal;
 }

@@ -38,7 +38,7 @@ import { trialPlacement } from '../../zone/scheduling/trial-placement.ts';
 export { zoneStatusOf } from './open-links.ts';
 
 export const federationFeature: Feature = {
-  duties: ({ parts, ports: { clock } }) => {
+  duties: ({ options, parts, ports: { clock } }) => {
     const { store, objects, mesh, federation, charter } = parts;
     const entry = (): ReturnType<typeof zoneEntry> => zoneEntry(store, mesh);
     const offerHere = createOffers({ ...parts, clock });
@@ -48,7 +48,11 @@ export const federationFeature: Feature = {
       entryDuty({ store, charter, mesh, federation, entry, from: [clusterKey, peersPrefix] }),
       ...distributionDuties({ store, objects, federation, clock, offerHere }),
       ...mirroringDuties({ store, objects, federation, charter, writeLate }),
-      writersDuty({ ...parts, tryPlacement: trialPlacement(objects.view, store.view) }),
+      writersDuty({
+        ...parts,
+        tryPlacement: trialPlacement(objects.view, store.view),
+        standbyTimeoutMs: options.timeouts?.standbyMs,
+      }),
       ...jobDuties({ store, objects, federation, clock, offerHere, cronJobController }),
     ];
   },

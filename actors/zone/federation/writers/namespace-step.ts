@@ -62,6 +62,8 @@ export interface WritersDependencies {
   readonly federation: Pick<FederationLinks, 'zones'>;
   readonly charter: Pick<CharterClient, 'change' | 'askWriterLease'>;
   readonly tryPlacement: TryPlacement;
+  /** Default: `STANDBY_TIMEOUT_MS`. */
+  readonly standbyTimeoutMs?: number | undefined;
 }
 
 interface StepDependencies extends WritersDependencies {
@@ -172,6 +174,7 @@ export function createNamespaceStep(
   namespace: string,
 ): () => Promise<number> {
   const { store, objects, federation, clock, random, log } = deps;
+  const { standbyTimeoutMs = STANDBY_TIMEOUT_MS } = deps;
   const records = store.view;
   /** Retained across attempts, so that a slow vote does not raise the bound on the data loss. */
   let evidence: { readonly freeAt: FenceEvidence['freeAt']; readonly atMs: number } | undefined;
@@ -208,7 +211,7 @@ export function createNamespaceStep(
     const names =
       primary === undefined || primary.zone === self ? [] : misplacedClaims(sources, primary);
     misplacedSinceMs = new Map(names.map((name) => [name, misplacedSinceMs.get(name) ?? nowMs]));
-    return names.filter((name) => nowMs - misplacedSinceMs.get(name)! >= STANDBY_TIMEOUT_MS);
+    return names.filter((name) => nowMs - misplacedSinceMs.get(name)! >= standbyTimeoutMs);
   }
 
   const write = async (writes: readonly ObjectWrite[], report: ReturnType<typeof updateRecord>) => {
@@ -261,6 +264,7 @@ export function createNamespaceStep(
       namespace,
       zones: federation.zones(),
       monotonicMs,
+      standbyTimeoutMs,
       isMoveStuck,
       isStranded: isStranded(known),
       volumes,

@@ -42,6 +42,8 @@ export interface PrimaryFacts {
   readonly namespace: string;
   readonly zones: readonly ZoneObservation[];
   readonly monotonicMs: number;
+  /** Default: `STANDBY_TIMEOUT_MS`. */
+  readonly standbyTimeoutMs?: number;
   /** Whether the writers have been stopped for too long, now or lately. */
   readonly isMoveStuck: boolean;
   /** Whether no pod has started since the volumes moved here, although there was time enough. */
@@ -126,7 +128,7 @@ function allowedZones(
 }
 
 function standbyOf(facts: PrimaryFacts, charter: Charter, current: string | undefined) {
-  const { records, namespace, zones } = facts;
+  const { records, namespace, zones, standbyTimeoutMs = STANDBY_TIMEOUT_MS } = facts;
   const allowed = allowedZones(facts, charter);
   const hasSpace = (zone: string): boolean =>
     !replicationReport.read(records, zone, namespace)?.lacksSpace;
@@ -134,7 +136,7 @@ function standbyOf(facts: PrimaryFacts, charter: Charter, current: string | unde
     hasSpace(zone) &&
     zones.some((one) => one.name === zone && one.isReachable && supportsReplication(one));
   const kept = allowed.find((zone) => zone === current);
-  if (kept !== undefined && hasSpace(kept) && unreachableMs(facts, kept) < STANDBY_TIMEOUT_MS)
+  if (kept !== undefined && hasSpace(kept) && unreachableMs(facts, kept) < standbyTimeoutMs)
     return kept;
   // A standby in a drained zone is better than none.
   const isMember = spreadOf(records, namespace)?.leaving?.includes(current ?? '') !== true;
