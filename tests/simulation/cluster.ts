@@ -8,6 +8,8 @@
 
 import { evictThrough, leaveZone } from '../../actors/peer/leaving.ts';
 import { startPeer, type Peer } from '../../actors/peer/peer.ts';
+import { federationResources } from '../../actors/peer/host/federation-resources.ts';
+import type { PeerTimeouts } from '../../actors/peer/peer-options.ts';
 import type { PeerPorts } from '../../actors/peer/peer-ports.ts';
 import {
   createRingLogger,
@@ -169,6 +171,7 @@ export interface ClusterOptions {
   readonly geoVolumes?: boolean;
   /** Receives what a peer sends to alert receivers. */
   readonly notifyReceiver?: (member: Member) => PeerPorts['api']['notifyReceiver'];
+  readonly timeouts?: PeerTimeouts | undefined;
 }
 
 export type UpMember = Member & { readonly life: Life & { readonly peer: Peer } };
@@ -277,6 +280,7 @@ export function createCluster(options: ClusterOptions): Cluster {
       onEngine: (call, moment) =>
         Math.max(0, ...engineListeners.map((told) => told(member, call, moment) ?? 0)),
       backups: options.backups?.(member, life),
+      zone,
       storage: options.storage,
       geoVolumes: options.geoVolumes === true,
       notifyReceiver: options.notifyReceiver?.(member),
@@ -289,7 +293,11 @@ export function createCluster(options: ClusterOptions): Cluster {
         ...(bytes !== undefined && { memory: { bytes, remedy: '' } }),
       };
       const wrapped = adapters.wrap(ports, host);
-      startPeer({ ...peerOptions, signal: starting.signal }, { ...wrapped, zoneLog }).then(
+      const { timeouts } = options;
+      startPeer(
+        { ...peerOptions, timeouts, signal: starting.signal },
+        { ...wrapped, zoneLog },
+      ).then(
         (peer) => {
           if (host.status() === 'crashed') return;
           life.peer = peer;
@@ -432,12 +440,14 @@ function portsOf(
     restart,
     onEngine,
     backups,
+    zone,
     storage,
     geoVolumes,
     notifyReceiver,
   }: Pick<PeerPorts, 'onFailure' | 'restart'> &
     Pick<EngineWatch, 'onEngine'> & {
       readonly backups: PeerPorts['api']['backups'];
+      readonly zone: string | undefined;
       readonly storage: SimulatedStorage | undefined;
       readonly geoVolumes: boolean;
       readonly notifyReceiver: PeerPorts['api']['notifyReceiver'];
@@ -509,7 +519,15 @@ function portsOf(
         read: () => undefined,
         keys: () => [],
       },
-      extras: () => [],
+      extras: (parts) =>
+        zone === undefined
+          ? []
+          : federationResources(parts, {
+              clock: host.clock,
+              zoneName: () => zone,
+              federate: () =>
+                Promise.resolve(failed(new SkeinError('unavailable', 'joining is not simulated'))),
+            }),
       ...(backups === undefined ? {} : { backups }),
       ...(notifyReceiver === undefined ? {} : { notifyReceiver }),
     },

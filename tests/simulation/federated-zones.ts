@@ -30,7 +30,9 @@ export async function raiseZones(
   {
     level = NEWEST_LEVEL,
     ...options
-  }: Pick<ClusterOptions, 'notifyReceiver' | 'geoVolumes'> & { readonly level?: number } = {},
+  }: Pick<ClusterOptions, 'notifyReceiver' | 'geoVolumes' | 'timeouts'> & {
+    readonly level?: number;
+  } = {},
 ): Promise<TiedZones> {
   const simulation = createSimulation(seed);
   const guests = createSimulatedNetwork(simulation);

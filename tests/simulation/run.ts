@@ -5,6 +5,7 @@ import { faultKinds, type FaultKind } from './faults.ts';
 import { formatLines, formatReport } from './report.ts';
 import { runCharterSeeds } from './run-charter.ts';
 import { runMeshSeed } from './run-mesh.ts';
+import { runOwner } from './run-owner.ts';
 import { runZoneSeeds } from './run-zone.ts';
 import { runZonesSeeds } from './run-zones.ts';
 import { runScenario } from './scenario.ts';
@@ -17,6 +18,10 @@ const { values } = parseArgs({
     observers: { type: 'boolean', default: false },
     mesh: { type: 'boolean', default: false },
     charter: { type: 'boolean', default: false },
+    owner: { type: 'boolean', default: false },
+    replay: { type: 'string', multiple: true },
+    shrink: { type: 'boolean', default: false },
+    log: { type: 'string' },
     seeds: { type: 'string', default: '1' },
     without: { type: 'string' },
     zones: { type: 'string' },
@@ -38,11 +43,22 @@ if (values.charter) {
   const { seed = '1', seeds, without } = values;
   const isRight = runCharterSeeds({ seed: Number(seed), seeds: Number(seeds), without });
   process.exitCode = isRight ? 0 : 1;
+} else if (values.owner) {
+  const isRight = await runOwner({
+    seed: Number(values.seed ?? 1),
+    count: Number(values.count),
+    replays: values.replay ?? [],
+    shrinks: values.shrink,
+    isVerbose: values.verbose,
+    logPattern: values.log,
+  });
+  process.exitCode = isRight ? 0 : 1;
 } else if (values.seed === undefined) {
   console.error(`usage: npm run simulate -- --seed N [--count N] [--peers N] [--witnesses N] [--full-peers N] [--minutes M] [--verbose]
        [--adapters] [--faults ${faultKinds.join(',')}]
    or: npm run simulate -- --mesh --seed N [--peers N] [--wan] [--scenario NAME,NAME] [--verbose]
    or: npm run simulate -- --zones 3 --seed N [--count N] [--peers N] [--minutes M] [--verbose]
+   or: npm run simulate -- --owner [--seed N] [--count N] [--replay SEQUENCE] [--shrink] [--verbose] [--log REGEX]
    or: npm run simulate -- --charter [--seed N] [--seeds N] [--without RULE]
    or: npm run simulate -- --zone --seed N [--count N] [--observers] [--verbose]
        [--faults ${zoneFaults.join(',')}]`);

@@ -67,7 +67,7 @@ export interface SimulatedHostOptions {
   /** First three numbers of the addresses of its pods: `127.70.3`. */
   readonly addressPrefix?: string;
   /** Called for every start and exit, whether or not a peer is running. */
-  readonly told?: (status: ContainerStatus, pod: PodConfig) => void;
+  readonly told?: (status: ContainerStatus, pod: PodConfig, config: ContainerConfig) => void;
 }
 
 interface Pod {
@@ -120,7 +120,7 @@ export function createSimulatedContainerHost(
     faults.zeroChance && random.float() < faults.zeroChance ? 0 : value;
   const change = (container: Container, status: ContainerStatus): void => {
     container.status = status;
-    options.told?.(status, pods.get(status.podUid)!.sandbox.config);
+    options.told?.(status, pods.get(status.podUid)!.sandbox.config, container.config);
     for (const changed of watchers) changed(status);
   };
   const end = (container: Container, code: number, reason?: string): void => {

@@ -1,5 +1,6 @@
 // The API resources of federation, as this machine serves them.
 
+import type { Clock } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import type { PeerParts } from '../../resources/peer-parts.ts';
 import { evacuations } from '../../resources/federation/evacuation-resource.ts';
@@ -14,9 +15,27 @@ import type { FederationRequest } from '../../resources/federation/zone-resource
 
 export function zoneResources(prepared: Prepared, deps: PeerParts): readonly ExtraResource[] {
   const { identity, clock, credentials } = prepared;
-  const tie = (request: FederationRequest) => federate(request, deps, identity, clock);
-  const ownStatus = () => zoneStatusOf(deps.mesh, deps.store, credentials.current().zone);
-  const ports = { ...deps, clock, zone: credentials.current().zone, ownStatus, federate: tie };
+  return federationResources(deps, {
+    clock,
+    zoneName: () => credentials.current().zone,
+    federate: (request) => federate(request, deps, identity, clock),
+  });
+}
+
+/** What the resources need of the machine. */
+interface FederationHost {
+  readonly clock: Clock;
+  readonly zoneName: () => string;
+  readonly federate: (request: FederationRequest) => ReturnType<typeof federate>;
+}
+
+export function federationResources(
+  deps: PeerParts,
+  host: FederationHost,
+): readonly ExtraResource[] {
+  const { clock, zoneName } = host;
+  const ownStatus = () => zoneStatusOf(deps.mesh, deps.store, zoneName());
+  const ports = { ...deps, clock, zone: zoneName(), ownStatus, federate: host.federate };
   const ofCharter = [zones(ports), zoneFederations(ports), zoneChanges(deps)];
   return [...ofCharter, evacuations(ports), acceptances(ports), unreplicatedWriteResource(ports)];
 }

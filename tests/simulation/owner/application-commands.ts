@@ -1,0 +1,68 @@
+// The owner's commands for applications and their claims. The first argument is the application.
+
+import {
+  claimManifest,
+  claimNameOf,
+  isStatefulSet,
+  workloadManifest,
+  workloadOf,
+} from './applications.ts';
+import type { Owner, OwnerCommand } from './owner.ts';
+
+/** A StatefulSet's claim exists only where its pod has run. */
+const zoneOfClaim = ({ checker }: Owner, app: string, asked: string): string =>
+  isStatefulSet(app) ? (checker.lastWriter(app)?.machine.zone ?? asked) : asked;
+
+const deleteWorkload: OwnerCommand = ({ laptop, apps, undoSteps }, { args: [app = ''], zone }) => {
+  if (apps.has(app)) undoSteps.add(`apply ${app}`);
+  return laptop.skein(zone, `delete ${workloadOf(app)} --ignore-not-found`);
+};
+
+/** Deletes the workload, and then its claim on purpose. */
+const erase: OwnerCommand = async (owner, call) => {
+  const { laptop, checker, apps } = owner;
+  const [app = ''] = call.args;
+  if (!apps.has(app) || !(await deleteWorkload(owner, call))) return false;
+  apps.set(app, 'deleting');
+  const zone = zoneOfClaim(owner, app, call.zone);
+  const line = `delete pvc/${claimNameOf(app)} --ignore-not-found`;
+  const isDeleted = await checker.giveUp(app, () => laptop.skein(zone, line));
+  if (isDeleted) apps.set(app, 'absent');
+  return isDeleted;
+};
+
+/** Creates the claim only if the owner has never created it, or has deleted it. A lost claim must stay missing. */
+const apply: OwnerCommand = async (owner, call) => {
+  const { laptop, apps, undoSteps } = owner;
+  const [app = ''] = call.args;
+  if (!apps.has(app)) apps.set(app, 'absent');
+  undoSteps.add(`apply ${app}`);
+  if (apps.get(app) === 'deleting' && !(await erase(owner, call))) return false;
+  if (apps.get(app) === 'absent') {
+    if (!isStatefulSet(app) && !(await laptop.skein(call.zone, 'apply -f -', claimManifest(app))))
+      return false;
+    if (apps.get(app) === 'absent') apps.set(app, 'created');
+  }
+  return laptop.skein(call.zone, 'apply -f -', workloadManifest(app));
+};
+
+export const APPLICATION_COMMANDS: Readonly<Record<string, OwnerCommand>> = {
+  apply,
+  delete: deleteWorkload,
+  erase,
+  stop: ({ laptop, apps, undoSteps }, { args: [app = ''], zone }) => {
+    if (apps.has(app)) undoSteps.add(`start ${app}`);
+    return laptop.skein(zone, `scale ${workloadOf(app)} --replicas 0`);
+  },
+  start: ({ laptop }, { args: [app = ''], zone }) =>
+    laptop.skein(zone, `scale ${workloadOf(app)} --replicas 1`),
+  restart: ({ laptop }, { args: [app = ''], zone }) =>
+    laptop.skein(zone, `rollout restart ${workloadOf(app)}`),
+  'delete-pods': ({ laptop, checker }, { args: [app = ''], zone }) =>
+    laptop.skein(checker.lastWriter(app)?.machine.zone ?? zone, `delete pods -l app=${app}`),
+  grow: (owner, { args: [app = '', storage], zone }) => {
+    const patch = JSON.stringify({ spec: { resources: { requests: { storage } } } });
+    const line = `patch pvc ${claimNameOf(app)} --type merge -p ${patch}`;
+    return owner.laptop.skein(zoneOfClaim(owner, app, zone), line);
+  },
+};

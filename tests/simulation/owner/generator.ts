@@ -1,0 +1,189 @@
+// Generates the owner's sequence for a seed: a setup, and commands, faults and pauses in random order.
+
+import { STANDBY_TIMEOUT_MS } from '../../../actors/zone/federation/writers/primary-plan.ts';
+import { createSeededRandom, shuffled, type Random } from '../../../runtime/index.ts';
+import {
+  machineNames,
+  parseStep,
+  SINGLE_MACHINES,
+  ZONES,
+  type Sequence,
+  type Setup,
+  type Step,
+} from './sequence.ts';
+import { SHORT_STANDBY_TIMEOUT_MS } from './world.ts';
+
+/** Commands and faults in a sequence, apart from the commands that undo others. */
+const LENGTH = 7;
+
+/** The random choices from which steps are made. */
+interface Choices {
+  readonly among: <T>(...items: readonly T[]) => T;
+  readonly zone: () => string;
+  /** A zone, and more often than the others the zone where an application runs. */
+  readonly targetZone: () => string;
+  readonly targetMachine: () => string;
+  readonly machine: () => string;
+  readonly someZones: () => string;
+  readonly app: () => string;
+  /** The length of an outage in seconds: before a failover, beyond it, or beyond the replacement of a standby. */
+  readonly outage: () => number;
+}
+
+interface StepKind {
+  readonly weight: number;
+  /** A step, and perhaps another that undoes it a little later. */
+  readonly make: (choose: Choices) => readonly string[];
+}
+
+const withUndo = (action: string, undo: string, target: string): readonly string[] => [
+  `${action} ${target}`,
+  `${undo} ${target}`,
+];
+
+const QUERIES = ['doctor', 'zones', 'zones late', 'move shop', 'protect shop', 'get pods,pvc'];
+
+const COMMANDS: readonly StepKind[] = [
+  { weight: 5, make: ({ zone }) => [`move ${zone()}`] },
+  { weight: 3, make: ({ zone }) => withUndo('evacuate', 'open', zone()) },
+  { weight: 2, make: ({ someZones }) => [`spread ${someZones()}`] },
+  { weight: 2, make: () => ['unspread', `spread ${ZONES.join()}`] },
+  {
+    weight: 1,
+    make: ({ among }) => [among('goal zone', 'goal nothing', 'writers stay', 'writers move')],
+  },
+  { weight: 1, make: () => ['failover'] },
+  { weight: 1, make: ({ among, targetZone }) => [`${among('lost', 'retire')} ${targetZone()}`] },
+  {
+    weight: 1,
+    make: ({ among, machine }) => withUndo(among('cordon', 'drain'), 'uncordon', machine()),
+  },
+  { weight: 1, make: () => ['apply extra'] },
+  { weight: 1, make: ({ app, among }) => [`grow ${app()} ${among(2, 3, 4)}Mi`] },
+  { weight: 1, make: ({ app }) => withUndo('stop', 'start', app()) },
+  { weight: 1, make: ({ app }) => withUndo('delete', 'apply', app()) },
+  { weight: 1, make: ({ app }) => withUndo('erase', 'apply', app()) },
+  { weight: 1, make: ({ app, among }) => [`${among('restart', 'delete-pods')} ${app()}`] },
+  { weight: 1, make: ({ among }) => [`skein ${among(...QUERIES)}`] },
+];
+
+const FAULTS: readonly StepKind[] = [
+  { weight: 4, make: ({ targetZone, outage }) => [`off ${targetZone()} ${outage()}`] },
+  { weight: 1, make: ({ targetMachine, outage }) => [`off ${targetMachine()} ${outage()}`] },
+  {
+    weight: 2,
+    make: ({ among, targetZone, targetMachine, outage }) => [
+      `isolate ${among(targetZone(), targetMachine())} ${outage()}`,
+    ],
+  },
+  {
+    weight: 2,
+    make: ({ among, targetZone, zone, outage }) => [
+      `${among('cut', 'one-way')} ${among(targetZone(), zone())} ${zone()} ${outage()}`,
+    ],
+  },
+  {
+    weight: 2,
+    make: ({ among, targetMachine }) => [`freeze ${targetMachine()} ${among(5, 15, 45)}`],
+  },
+  {
+    weight: 2,
+    make: ({ among, targetMachine }) => [
+      `${among('crash', 'stop-peer')} ${targetMachine()} ${among(1, 5, 20)}`,
+    ],
+  },
+];
+
+/** Some pauses end just before a fault does, so that the next step meets the recovery from that fault. */
+const PAUSES_AFTER_COMMAND = ['0', '0', '0', '0.3', '1', '3', '15', 'end-1'];
+const PAUSES_AFTER_FAULT = ['0', '3', '15', '45', 'end-1', 'end-1', 'end+15', 'end+15'];
+
+function pickWeighted<T extends { readonly weight: number }>(
+  random: Random,
+  items: readonly T[],
+): T {
+  const tickets = items.flatMap((item) => Array.from({ length: item.weight }, () => item));
+  return tickets[random.integer(tickets.length)]!;
+}
+
+function generateSetup(random: Random): Setup {
+  const { apps } = pickWeighted(random, [
+    { weight: 2, apps: ['files'] },
+    { weight: 1, apps: ['pg'] },
+    { weight: 1, apps: ['files', 'pg'] },
+  ]);
+  // Larger zones and real timeouts cost several times as much CPU time.
+  const { machines } = pickWeighted(random, [
+    { weight: 34, machines: SINGLE_MACHINES },
+    { weight: 3, machines: [3, 1, 1] },
+    { weight: 2, machines: [1, 3, 1] },
+    { weight: 1, machines: [3, 3, 3] },
+  ]);
+  return {
+    apps,
+    machines,
+    hasGoal: random.integer(3) > 0,
+    hasRealTimeouts: random.integer(20) === 0,
+  };
+}
+
+function createChoices(random: Random, setup: Setup): Choices {
+  const among = <T>(...items: readonly T[]): T => items[random.integer(items.length)]!;
+  const zone = (): string => among(...ZONES);
+  const machine = (): string => among(...machineNames(setup, zone()));
+  const standbySeconds =
+    (setup.hasRealTimeouts ? STANDBY_TIMEOUT_MS : SHORT_STANDBY_TIMEOUT_MS) / 1_000;
+  return {
+    among,
+    zone,
+    machine,
+    targetZone: () => among('writer', zone()),
+    targetMachine: () => among('writer-machine', machine()),
+    someZones: () =>
+      shuffled(random, ZONES)
+        .slice(0, among(1, 2, 2, 3))
+        .join(),
+    app: () => among(...setup.apps),
+    outage: () => among(5, 20, 50, standbySeconds + 50, standbySeconds + 50),
+  };
+}
+
+/** Each sequence uses only some kinds of step, so that those kinds meet more often (swarm testing). */
+function someKinds(random: Random, kinds: readonly StepKind[]): readonly StepKind[] {
+  return [pickWeighted(random, kinds), ...kinds.filter(() => random.integer(3) === 0)];
+}
+
+export function generateSequence(seed: number): Sequence {
+  const random = createSeededRandom(`owner ${seed}`);
+  const setup = generateSetup(random);
+  const choose = createChoices(random, setup);
+  const { among } = choose;
+  const commands = someKinds(random, COMMANDS);
+  const faults = someKinds(random, FAULTS);
+  const faultShare = among(0, 0.2, 0.4, 0.7);
+
+  const withPause = (step: Step, pauses: readonly string[]): readonly Step[] => {
+    const pause = among(...pauses);
+    return pause === '0' ? [step] : [step, { action: 'wait', args: [pause] }];
+  };
+  const commandSteps = (text: string): readonly Step[] => {
+    const via = among(undefined, choose.zone());
+    return withPause(
+      { ...parseStep(text), via, isInBackground: random.integer(4) === 0 },
+      PAUSES_AFTER_COMMAND,
+    );
+  };
+
+  const steps: Step[] = [];
+  let undos: string[] = [];
+  for (let count = 0; count < LENGTH; count++) {
+    const isFault = random.float() < faultShare;
+    const [text = '', ...undo] = pickWeighted(random, isFault ? faults : commands).make(choose);
+    steps.push(...(isFault ? withPause(parseStep(text), PAUSES_AFTER_FAULT) : commandSteps(text)));
+    undos.push(...undo);
+    const due = undos.filter(() => random.integer(3) === 0);
+    undos = undos.filter((one) => !due.includes(one));
+    steps.push(...due.flatMap(commandSteps));
+  }
+  return { seed, setup, steps };
+}

@@ -1,0 +1,85 @@
+// Runs one sequence of the simulated owner, from its seed to its result.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createZoneChooser } from './cluster-views.ts';
+import { checkData } from './data-checker.ts';
+import { createFaults } from './faults.ts';
+import { openLaptop } from './laptop.ts';
+import { createOutages } from './outages.ts';
+import type { Owner } from './owner.ts';
+import { performSteps, recover, setUp } from './script.ts';
+import type { Sequence } from './sequence.ts';
+import { openWorld, type OwnerWorld, type Violation } from './world.ts';
+
+export interface RunOptions {
+  /** Receives the transcript: steps, commands with their output, and starts of containers. */
+  readonly print?: ((line: string) => void) | undefined;
+  /** The peers' log lines that the transcript includes. */
+  readonly logPattern?: RegExp | undefined;
+}
+
+export interface SequenceResult {
+  /** The first check that failed, which ends a run. */
+  readonly violation: Violation | undefined;
+  readonly stepsBegun: number;
+  readonly commandCount: number;
+  readonly virtualSeconds: number;
+  /** Equal for each run of the same sequence. */
+  readonly digest: string;
+}
+
+function watchPeers(world: OwnerWorld, logPattern: RegExp | undefined): void {
+  for (const cluster of world.zones.zones.values()) {
+    world.every(1, () => {
+      for (const { peer, path, error } of cluster.failures)
+        world.fail('crash', `${path} of ${peer} failed: ${error.stack}`);
+    });
+    if (logPattern === undefined) continue;
+    cluster.onLine(({ name }, level, message, fields) => {
+      const line = `${name} ${level} ${message} ${JSON.stringify(fields)}`;
+      if (logPattern.test(line)) world.note(line);
+    });
+  }
+}
+
+export async function runSequence(
+  sequence: Sequence,
+  { print, logPattern }: RunOptions = {},
+): Promise<SequenceResult> {
+  const world = await openWorld(sequence, print);
+  const home = mkdtempSync(join(tmpdir(), 'skein-owner-'));
+  try {
+    const owner: Owner = {
+      world,
+      laptop: openLaptop(world, home),
+      checker: checkData(world),
+      outages: createOutages(world),
+      chooseZone: createZoneChooser(world),
+      apps: new Map(),
+      undoSteps: new Set(),
+      retiredZones: new Set(),
+    };
+    const faults = createFaults(world, owner.outages);
+    watchPeers(world, logPattern);
+    let stepsBegun = 0;
+    const violation = await world.run(async () => {
+      await setUp(owner, sequence.setup);
+      const background = await performSteps(owner, faults, sequence.steps, () => stepsBegun++);
+      faults.endAll();
+      await Promise.all(background);
+      await recover(owner);
+    });
+    const { simulation } = world.zones.world;
+    return {
+      violation,
+      stepsBegun,
+      commandCount: owner.laptop.commandCount(),
+      virtualSeconds: Math.round(simulation.nowMs() / 1_000),
+      digest: simulation.digest(),
+    };
+  } finally {
+    rmSync(home, { recursive: true });
+  }
+}

@@ -1,0 +1,123 @@
+// The command line's transport in a simulation: hands each request to the API server of a simulated peer.
+
+import type { IncomingMessage } from 'node:http';
+import { PassThrough } from 'node:stream';
+import { listPieces, type ApiResponse } from '../../../actors/api/request/api-request.ts';
+import {
+  CONNECT_TIMEOUT_MS,
+  ConnectionFailure,
+  encodeRequest,
+  RESPONSE_TIMEOUT_MS,
+  type ApiTransport,
+} from '../../../cli/client/api-transport.ts';
+import { zoneOfServerName } from '../../../cli/federation/zone-choice.ts';
+import type { PeerAccess } from '../../../cli/kubeconfig/kubeconfig.ts';
+import { admin } from '../api-client.ts';
+import type { Life } from '../cluster.ts';
+import type { OwnerWorld } from './world.ts';
+
+const LATENCY_MS = 1;
+/** How soon a client notices that its peer's process has ended. */
+const RESET_INTERVAL_MS = 500;
+
+/** The process that serves this access. A server name selects a zone, to which a real peer passes the connection. */
+function lifeAt(
+  { zones, machines }: OwnerWorld,
+  { server, serverName }: PeerAccess,
+): Life | undefined {
+  const entry = machines.find(({ member }) => new URL(server).hostname === `${member.name}.test`);
+  const zone = zoneOfServerName(serverName);
+  const life = entry?.member.life;
+  if (life?.peer === undefined || life.host.status() !== 'running') return undefined;
+  return zone === undefined || zone === entry?.zone ? life : zones.of(zone).up()[0]?.life;
+}
+
+function writeBody(response: ApiResponse, body: PassThrough): void {
+  switch (response.type) {
+    case 'json':
+      return void body.end(JSON.stringify(response.body));
+    case 'list':
+      return void body.end([...listPieces(response)].join(''));
+    case 'text':
+      return void body.end(response.text);
+    case 'bytes':
+      return void body.end(response.bytes);
+    case 'watch': {
+      const stop = response.start({
+        event: (event) => body.writable && body.write(`${JSON.stringify(event)}\n`),
+        ready: () => Promise.resolve(),
+        end: () => void body.end(),
+      });
+      return void body.once('close', stop);
+    }
+    default:
+      throw new Error(`responses of the type ${response.type} are not simulated`);
+  }
+}
+
+/** The parts of an IncomingMessage that commands use. */
+function messageOf({ status, headers }: ApiResponse, body: PassThrough): IncomingMessage {
+  const joined = Object.entries(headers).map(([name, value]) => [name, [value].flat().join(', ')]);
+  const fields = {
+    statusCode: status,
+    headers: Object.fromEntries(joined) as unknown,
+    socket: { destroy: () => void body.end() },
+  };
+  return Object.assign(body, fields) as unknown as IncomingMessage;
+}
+
+/** The client is an administrator of every zone. Faults of links between zones do not affect it. */
+export function createSimulatedApiTransport(world: OwnerWorld): ApiTransport {
+  const { clock } = world;
+  const closing = new AbortController();
+
+  const send: ApiTransport['send'] = (access, request, { signal }) =>
+    new Promise((resolve, reject) => {
+      const life = lifeAt(world, access);
+      if (life?.peer === undefined) {
+        clock.setTimer(CONNECT_TIMEOUT_MS, () =>
+          reject(new ConnectionFailure('no response', false)),
+        );
+        return;
+      }
+      const { host, peer } = life;
+      const body = new PassThrough();
+      const disconnect = (why: string): void => {
+        reject(new ConnectionFailure(why, true));
+        body.end();
+      };
+      const watchConnection = (): void => {
+        if (body.writableEnded || body.destroyed) return;
+        if (host.status() === 'crashed') disconnect('connection reset');
+        else if (signal?.aborted === true || closing.signal.aborted)
+          disconnect('connection closed');
+        else clock.setTimer(RESET_INTERVAL_MS, watchConnection);
+      };
+      watchConnection();
+      const timeout = clock.setTimer(request.timeoutMs ?? RESPONSE_TIMEOUT_MS, () =>
+        disconnect('connected, but no response'),
+      );
+      const respond = (response: ApiResponse): void => {
+        timeout.cancel();
+        if (body.writableEnded) return;
+        writeBody(response, body);
+        resolve(messageOf(response, body));
+      };
+      const { method, headers, body: sent = Buffer.alloc(0) } = encodeRequest(access, request);
+      const { pathname: path, searchParams: query } = new URL(request.path, access.server);
+      const serve = async (): Promise<void> => {
+        const response = await peer.gateway.handle({
+          method,
+          path,
+          query,
+          headers,
+          body: sent,
+          certificateUser: admin,
+        });
+        host.schedule(LATENCY_MS, () => respond(response));
+      };
+      host.schedule(LATENCY_MS, () => world.spawn(serve()));
+    });
+
+  return { send, close: () => closing.abort() };
+}
