@@ -44,6 +44,10 @@ export async function prepareComposeSite(site: Site): Promise<void> {
   await first!.run(
     `skein annotate ingressclass skein acme.skein.dev/server=${ACME_DIRECTORY} acme.skein.dev/terms=agreed`,
   );
+  await prepareLaptop(site);
+}
+
+export async function prepareLaptop(site: Site): Promise<void> {
   writeOnLaptop(site, buildahFiles(site.laptopHome));
   await runOnLaptop(site, `tar -xzf ${await currentArchive()} --strip-components=1 -C bin`);
 }

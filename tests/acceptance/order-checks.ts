@@ -9,10 +9,12 @@ import { eventually } from '../until.ts';
 import { USE_LAPTOP_RESOLVER, type Site } from './site.ts';
 
 /** Each curl is a new process, so it resolves the name again. */
-const CUSTOMER = `${USE_LAPTOP_RESOLVER}; echo ready >&2
+const ORDER_BY_NAME = 'curl -fs -m 3 -X POST https://orders.apps.example.org/cgi-bin/order';
+
+const customerScript = (placeOrder: string): string => `${USE_LAPTOP_RESOLVER}; echo ready >&2
 while sleep 0.1; do
   sent=$(date +%s%3N)
-  if order=$(curl -fs -m 3 -X POST https://orders.apps.example.org/cgi-bin/order); then
+  if order=$(${placeOrder}); then
     echo "$sent $(date +%s%3N) $order" >> orders.log
   fi
 done`;
@@ -30,7 +32,8 @@ export interface Customer {
   readonly orderAfter: (sinceMs: number) => Promise<Order>;
 }
 
-export async function startCustomer(site: Site): Promise<Customer> {
+/** `placeOrder` is a command that prints `order ID`. */
+export async function startCustomer(site: Site, placeOrder = ORDER_BY_NAME): Promise<Customer> {
   const { laptopHome: home, laptopNetwork } = site;
   const log = join(home, 'orders.log');
   writeFileSync(log, '');
@@ -43,7 +46,7 @@ export async function startCustomer(site: Site): Promise<Customer> {
     'KILL',
     'sh',
     '-c',
-    CUSTOMER,
+    customerScript(placeOrder),
   ];
   const command = [...laptopNetwork, 'unshare', '--mount', ...shell];
   await site.startService(

@@ -1,7 +1,7 @@
-// Geo-replicated claims in three zones of whole peers: backup and restore elsewhere, a lost zone, and an upgrade.
+// Geo-replicated claims in three zones of whole peers: backup and restore elsewhere, a lost zone, and upgrades.
 
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { whyNoBtrfs } from '../../actors/node/storage/btrfs/btrfs-program.ts';
 import { PROGRAM } from '../program.ts';
@@ -54,8 +54,8 @@ const attempt = (zone: string, command: string, input?: string): Promise<Ran> =>
   peers.skein(zone, command.split(' '), input);
 const skein = (zone: string, command: string, input?: string): Promise<Ran> =>
   insist(() => attempt(zone, command, input));
-const inDatabase = async (zone: string, script: string): Promise<string> => {
-  const words = ['exec', '-n', 'shop', 'db-0', '--', 'sh', '-ec'];
+const inDatabase = async (zone: string, script: string, pod = 'db-0'): Promise<string> => {
+  const words = ['exec', '-n', 'shop', pod, '--', 'sh', '-ec'];
   return (await insist(() => peers.skein(zone, [...words, `cd $SKEIN_ROOT/data; ${script}`]))).out;
 };
 
@@ -66,6 +66,12 @@ async function federate(program?: string): Promise<void> {
   for (const zone of ['b', 'c'])
     await peers.start(zone, [], (await skein('a', `token create --new-zone ${zone}`)).out.trim());
   await skein('a', 'create namespace shop');
+}
+
+async function upgrade(zone: string): Promise<void> {
+  await peers.stop(zone);
+  peers.install(zone, PROGRAM);
+  await peers.start(zone, ['--stop-pods']);
 }
 
 describe('the claims of a namespace that is protected over the zones a, b and c', function () {
@@ -150,12 +156,6 @@ describe('the claims of a namespace that is protected over the zones a, b and c'
 describe('a geo-replicated claim in zones of release 0.3.0', function () {
   this.bail(true);
 
-  async function upgrade(zone: string): Promise<void> {
-    await peers.stop(zone);
-    peers.install(zone, PROGRAM);
-    await peers.start(zone, ['--stop-pods']);
-  }
-
   before(async function () {
     skipBecause(this, 'Btrfs', await whyNoBtrfs());
     await federate(await releasedProgram('0.3.0'));
@@ -184,5 +184,63 @@ describe('a geo-replicated claim in zones of release 0.3.0', function () {
     for (const zone of ZONES) await skein(zone, 'upgrade finish');
     await skein('a', 'protect shop --survive zone');
     assert.equal(await inDatabase('a', 'cat file'), '1\n2\n3\n');
+  });
+});
+
+describe("a Deployment's claim, which a home zone of release 0.4.0 deletes with its standby", function () {
+  const manifest = UNPROTECTED.replace('skein-local', 'geo-replicated').replace(
+    'selector:',
+    'strategy: { type: Recreate }\n  selector:',
+  );
+  const inPod = (zone: string, script: string): Promise<string> =>
+    inDatabase(zone, script, 'deployment/files');
+  const claimField = async (zone: string, field: string): Promise<string> =>
+    (await attempt(zone, `get pvc files -n shop -o jsonpath={${field}}`)).out.trim();
+
+  /** Resolves once the home zone a has deleted the claim, whose pod runs in c. */
+  async function moveTwice(): Promise<void> {
+    await skein('a', 'spread shop');
+    await skein('a', 'apply -n shop -f -', manifest);
+    await skein('a', 'move shop --to a');
+    await inPod('a', 'echo saved > file');
+    const uid = await claimField('a', '.metadata.uid');
+    for (const zone of ['b', 'c']) await skein('a', `move shop --to ${zone}`);
+    await eventually(
+      () => claimField('a', '.metadata.uid'),
+      (now) => now !== uid,
+    );
+  }
+
+  async function checkAfterRestart(): Promise<void> {
+    await skein('c', 'delete pod -n shop -l app=files');
+    assert.equal(await inPod('c', 'cat file'), 'saved\n');
+    assert.equal(await claimField('c', '.metadata.deletionTimestamp'), '');
+  }
+
+  beforeEach(async function () {
+    skipBecause(this, 'Btrfs', await whyNoBtrfs());
+    await federate(await releasedProgram('0.4.0'));
+  });
+  afterEach(() => peers?.end());
+
+  it('is rescued on that release by the steps of the upgrade guide', async () => {
+    await moveTwice();
+    await eventually(
+      () => attempt('c', 'get pvc files -n shop'),
+      ({ out }) => out.includes('Terminating'),
+    );
+    const guide = readFileSync('docs/guides/upgrading.md', 'utf8');
+    const [, patch] = /^ *skein patch pv VOLUME --type merge -p '(.*)'$/m.exec(guide)!;
+    const volume = await claimField('c', '.spec.volumeName');
+    await skein('c', `patch pv ${volume} --type merge -p ${patch}`);
+    await skein('a', 'apply -n shop -f -', manifest);
+    await checkAfterRestart();
+  });
+
+  it('stays in an upgraded zone, which gives it back to the home zone', async () => {
+    await upgrade('c');
+    await moveTwice();
+    await skein('a', 'get pvc files -n shop');
+    await checkAfterRestart();
   });
 });
