@@ -58,7 +58,18 @@ export function refusalForCapacity(
   // Events they count like other keys, so that memory stays bounded.
   const heldBytes = liveBytes - Math.min(eventBytes, withReserve(eventsLimitBytes));
   const others = puts.filter(({ key }) => !isEventKey(key));
-  return fits(keyspace, others, heldBytes, limitBytes) ? undefined : full(heldBytes, limitBytes);
+  return fits(keyspace, others, heldBytes, limitBytes, freedBy(keyspace, operations))
+    ? undefined
+    : full(heldBytes, limitBytes);
+}
+
+/** A deletion in a spread namespace writes a record, which must not keep the deletion out of a full store. */
+function freedBy(keyspace: Keyspace, operations: readonly Operation[]): number {
+  if (!hasLevelFeature(keyspace, 'deletion-records')) return 0;
+  return operations
+    .filter(({ type, key }) => type === 'delete' && !isEventKey(key))
+    .flatMap(({ key }) => keyspace.get(key) ?? [])
+    .reduce((bytes, deleted) => bytes + weightOf(deleted), 0);
 }
 
 const withReserve = (limitBytes: number): number => Math.floor(limitBytes * (1 + RESERVED_PART));
@@ -68,8 +79,9 @@ function fits(
   puts: readonly Put[],
   heldBytes: number,
   limitBytes: number,
+  freedBytes = 0,
 ): boolean {
-  let growthBytes = 0;
+  let growthBytes = -freedBytes;
   let hasNewKey = false;
   for (const put of puts) {
     const before = keyspace.get(put.key);

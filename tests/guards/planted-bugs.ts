@@ -131,6 +131,9 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/zone/federation/writers/volume-plan', 'reachable.includes(zone)', 'true', 'actors/zone/federation/writers/volume-plan'],
     ['actors/zone/federation/writers/volume-plan', 'terms.length === 0', 'terms.length >= 0', 'actors/zone/federation/writers/volume-plan'],
   ],
+  'a claim is deleted with a standby volume': [
+    ['actors/zone/storage/standby-release', '!isShared', 'true', 'actors/zone/storage/standby-release'],
+  ],
   "a standby's file is deleted on its former node": [
     ['actors/zone/federation/writers/volume-plan', 'status?.synced !== undefined', 'true', 'actors/zone/federation/writers/volume-plan'],
     ['actors/node/storage/local/local-provisioning', '[VACATED_NODE] === node', "[VACATED_NODE] !== ''", 'actors/node/storage/local/local-provisioning'],
@@ -186,13 +189,25 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   "a ServiceAccount's token Secret is deleted": [
     ['actors/zone/pki/token-secrets/token-secret-step', 'isOwn && issued', 'issued', 'actors/zone/pki/token-secrets'],
   ],
-  'a mirrored object is deleted': [
+  'a mirrored object is deleted or replaced': [
+    ['actors/zone/federation/mirroring/missing-objects', 'isRecorded || isEnding(mirror.object)', 'true', 'actors/zone/federation/mirroring/subscriber'],
+    ['actors/zone/federation/mirroring/missing-objects', 'isDoubtful ? undefined', 'false ? undefined', 'actors/zone/federation/mirroring/missing-objects'],
+    ['actors/zone/federation/mirroring/mirror-step', '&& change.cause !== undefined', '', 'actors/zone/federation/mirroring/subscriber'],
+    ['actors/objects/federation/deletion-records', 'CASCADING_DUTIES.includes(behalf.duty)', 'true', 'actors/zone/federation/mirroring/missing-objects'],
     ['actors/zone/federation/mirroring/comparison', 'unexpected > LACKING_LIMIT', 'false', 'actors/zone/federation/mirroring/subscriber'],
+  ],
+  "a former home zone's deletion is replayed": [
+    ['actors/zone/federation/mirroring/unreplicated-writes', '!recordsDeletions(records) || isRecorded(kv)', 'true', 'actors/zone/federation/mirroring/unreplicated-writes'],
+  ],
+  'a spread ends': [
+    ['actors/zone/federation/mirroring/spreading', 'shared.writers === undefined', 'true', 'actors/zone/federation/mirroring/spreading'],
+    ['actors/zone/federation/writers/primary-plan', 'isSelfContained(facts, known)', 'true', 'actors/zone/federation/writers/primary-plan'],
   ],
   'mirrored objects are rolled back': [
     ['actors/zone/federation/mirroring/subscriber', 'altered.length > 0', 'false', 'actors/zone/federation/mirroring/restored-home'],
   ],
   'a zone deletes its mirrors of a namespace': [
+    ['actors/zone/federation/mirroring/spreading', 'zone === shared.writers?.move?.to ||', '', 'actors/zone/federation/mirroring/spreading'],
     ['actors/zone/federation/mirroring/mirror-removal', '|| hasData', '', 'actors/zone/federation/mirroring/mirror-removal'],
     ['actors/zone/federation/mirroring/spreading', 'runsIn(records, zone, namespace) ||', '', 'actors/zone/federation/mirroring/spreading'],
   ],

@@ -49,6 +49,16 @@ describe('a store that is full', () => {
     transact(put('k0', 'smaller'), put('k1', large));
   });
 
+  it('accepts a deletion with its record beyond the reserve, from format level 5 on', () => {
+    const { transact } = nearlyFull();
+    transact(put(levelKey, '4'));
+    for (const key of ['/skein/a', '/skein/b']) transact(put(key, large.slice(4_000)));
+    const recorded = [remove('k0'), put('/skein/zones/deletions/k0', 'x'.repeat(10_000))];
+    assert.throws(() => transact(...recorded), refusal('too-large'));
+    transact(put(levelKey, '5'));
+    transact(...recorded);
+  });
+
   it('deletes, reads, and ends leases', () => {
     const { answer, machine, transact } = nearlyFull();
     answer({ type: 'grant-lease', id: 1, ttlMs: 1_000 });

@@ -60,16 +60,26 @@ export function moveHomesFrom(
 }
 
 /**
- * The home zone of last resort, even if it is drained or its mirror is incomplete. Without the namespace's primary
- * record, its standby would count as obsolete.
+ * The home zone of last resort: a drained zone with a mirror, or else any zone with replicated data. If the namespace
+ * left the charter, these zones would take their mirrors and standbys for obsolete.
  */
-const zoneWithData = (
-  { writers }: SpreadNamespace,
-  remaining: Charter['zones'],
-): string | undefined =>
-  [writers?.zone, writers?.move?.to, writers?.standby].find(
-    (zone) => zone !== undefined && Object.hasOwn(remaining, zone),
+function lastResort(
+  remaining: Charter,
+  namespace: string,
+  shared: SpreadNamespace,
+  followers: MirroringZones,
+): string | undefined {
+  const opened = Object.entries(remaining.zones).map(
+    ([zone, { isDrained: _isDrained, ...entry }]) => [zone, entry] as const,
   );
+  const { writers } = shared;
+  return [
+    successorOf({ ...remaining, zones: Object.fromEntries(opened) }, namespace, shared, followers),
+    writers?.zone,
+    writers?.move?.to,
+    writers?.standby,
+  ].find((zone) => zone !== undefined && Object.hasOwn(remaining.zones, zone));
+}
 
 /**
  * The charter without a zone. Its namespaces that no other zone has are no longer shared. Zones that responded may
@@ -81,7 +91,12 @@ export function withoutZone(charter: Charter, zone: string, followers: Mirroring
   const namespaces = moved
     .map(([namespace, shared]): [string, SpreadNamespace] => [
       namespace,
-      shared.home === zone ? { ...shared, home: zoneWithData(shared, zones) ?? zone } : shared,
+      shared.home === zone
+        ? {
+            ...shared,
+            home: lastResort({ ...charter, zones }, namespace, shared, followers) ?? zone,
+          }
+        : shared,
     ])
     .filter(([, { home }]) => home !== zone)
     .map(([namespace, { zones: allowed, ...shared }]): [string, SpreadNamespace] => [

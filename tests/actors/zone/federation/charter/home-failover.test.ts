@@ -5,15 +5,24 @@ import type { SpreadNamespace } from '../../../../../actors/objects/federation/c
 import { withoutZone } from '../../../../../actors/zone/federation/charter/home-failover.ts';
 import { testCharter } from '../../../objects/stored-values.ts';
 
-/** No other zone has a complete mirror. */
-function afterRemoval(shop: SpreadNamespace): SpreadNamespace | undefined {
-  const charter = testCharter({ voters: ['a'], zones: { a: {}, b: {} }, namespaces: { shop } });
-  return withoutZone(charter, 'a', { followed: new Map([['b', {}]]) }).namespaces['shop'];
+/** The other zone is drained, and has a complete mirror of these namespaces. */
+function afterRemoval(
+  shop: SpreadNamespace,
+  namespaces: readonly string[] = [],
+): SpreadNamespace | undefined {
+  const zones = { a: {}, b: { isDrained: true } } as const;
+  const charter = testCharter({ voters: ['a'], zones, namespaces: { shop } });
+  const followed = new Map([['b', { a: { epoch: 1, revision: 1, namespaces } }]]);
+  return withoutZone(charter, 'a', { followed }).namespaces['shop'];
 }
 
 describe('a namespace whose home zone is removed without a successor', () => {
   it('is no longer spread', () => {
     deepEqual(afterRemoval({ home: 'a', term: 1 }), undefined);
+  });
+
+  it('goes to a drained zone that has a mirror', () => {
+    deepEqual(afterRemoval({ home: 'a', term: 1 }, ['shop']), { home: 'b', term: 1 });
   });
 
   it('goes to a zone that has its replicated data, with the primary record', () => {
