@@ -15,10 +15,13 @@ const healthcheckSchema = z.object({
   Retries: z.number().optional(),
 });
 
-/** The fields of a Dockerfile that Kubernetes ignores. The image's variables may be confidential, and are left out. */
+/** The fields of a Dockerfile that Compose projects need. The image's variables may be confidential, and are left out. */
 const configSchema = z.object({
   Healthcheck: healthcheckSchema.nullish(),
   Volumes: z.record(z.string(), z.unknown()).nullish(),
+  ExposedPorts: z.record(z.string(), z.unknown()).nullish(),
+  Entrypoint: z.array(z.string()).nullish(),
+  Cmd: z.array(z.string()).nullish(),
 });
 export type ImageConfig = z.infer<typeof configSchema>;
 

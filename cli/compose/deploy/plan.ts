@@ -14,7 +14,7 @@ import { checkHostPaths, checkMachine } from './host-access.ts';
 import { hasFailed } from './progress.ts';
 import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
 import { isStopped } from './stopping.ts';
-import { handoversOf } from './volume-handover.ts';
+import { handoversOf, predecessorsOf } from './volume-handover.ts';
 
 export interface Plan {
   /** What applying each object does, by its ID. */
@@ -230,10 +230,14 @@ export function planText(
     'stop',
     `${serviceNameOf(from)}: before ${to.key} takes over its volume`,
   ]);
+  const superseded = app.services
+    .filter((service) => predecessorsOf(plan.live, service).length > 0)
+    .map(({ key }) => ['stop', `${key}: before its new version starts`]);
   return formatTable([
     ...volumes,
     ...bindRows(plan, app),
     ...stopped,
+    ...superseded,
     ...services,
     ...removed,
     ...deleted,

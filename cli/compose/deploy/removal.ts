@@ -1,8 +1,11 @@
 // Removes the objects and images that a Compose project no longer needs.
 
 import { setTimeout as delay } from 'node:timers/promises';
+import type { ApiList } from '../../client/watch.ts';
+import { isForbidden } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { KubeObject } from '../translate/context.ts';
+import { objectName, PROJECT_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import { unloadUnusedImages } from './images.ts';
 import { isUpload, serviceNameOf } from './plan.ts';
@@ -11,6 +14,14 @@ import { readVersions } from './versions.ts';
 
 /** The kinds with pod templates, including the earlier revisions that `skein rollout undo` returns to. */
 const TEMPLATE_KINDS = ['Deployment', 'ReplicaSet', 'DaemonSet', 'ControllerRevision', 'Job'];
+
+const WORKLOAD_PATHS = [
+  ['apps', 'deployments'],
+  ['apps', 'statefulsets'],
+  ['apps', 'daemonsets'],
+  ['batch', 'jobs'],
+  ['batch', 'cronjobs'],
+] as const;
 
 const POLL_INTERVAL_MS = 250;
 const STOP_TIMEOUT_MS = 60_000;
@@ -25,6 +36,21 @@ export async function awaitStoppedPods(objects: ProjectObjects, terminal: Termin
       );
     await delay(POLL_INTERVAL_MS);
   }
+}
+
+/** The namespace's workloads that are not of the project, such as a CronJob that runs one of its built images. */
+async function foreignWorkloads(objects: ProjectObjects): Promise<readonly unknown[]> {
+  const lists = WORKLOAD_PATHS.map(async ([group, plural]) => {
+    const path = `/apis/${group}/v1/namespaces/${objects.namespace}/${plural}`;
+    const { items } = await objects.send<ApiList<KubeObject>>({ path }).catch((error: unknown) => {
+      if (isForbidden(error)) return { items: [] };
+      throw error;
+    });
+    return items.filter(
+      ({ metadata }) => metadata.labels?.[PROJECT_LABEL] !== objectName(objects.project),
+    );
+  });
+  return (await Promise.all(lists)).flat().map(({ spec }) => spec);
 }
 
 /** Uploads and images stay while a version of the project, or a revision of one of the `remaining` services, names them. */
@@ -44,5 +70,8 @@ export async function removeObsolete(
   for (const object of obsolete) {
     if (isUpload(object) && !isUsed(object.metadata.name)) await objects.remove(object);
   }
-  await unloadUnusedImages(objects, objects.project, isUsed);
+  const foreign = JSON.stringify(await foreignWorkloads(objects));
+  const isNeeded = (image: string): boolean =>
+    isUsed(image) || foreign.includes(JSON.stringify(image));
+  await unloadUnusedImages(objects, objects.project, isNeeded);
 }

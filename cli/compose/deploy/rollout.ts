@@ -26,7 +26,13 @@ import type { Progress } from './progress.ts';
 import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
 import { isStopped, startService } from './stopping.ts';
 import { prepareVolumes } from './volume-content.ts';
-import { endWorkload, handoversOf } from './volume-handover.ts';
+import {
+  awaitEndedPods,
+  endWorkload,
+  handoversOf,
+  predecessorsOf,
+  runsAlone,
+} from './volume-handover.ts';
 
 const POLL_INTERVAL_MS = 250;
 const ROLLBACK_TIMEOUT_MS = 60_000;
@@ -64,7 +70,11 @@ async function start(rollout: Rollout, service: AppService, signal: AbortSignal)
   signal.throwIfAborted();
   const isRerun = before !== undefined && rollout.reruns.has(service.name);
   const isNewJob = before?.kind === 'Job' && (isRerun || hasFailed(before));
-  if (isNewJob) await objects.remove(before);
+  const ending = [...predecessorsOf(plan.live, service), ...(isNewJob ? [before] : [])];
+  for (const workload of ending) await objects.remove(workload);
+  // An interrupted deployment, or `down`, may have left pods that are still ending.
+  if (ending.length > 0 || (before === undefined && runsAlone(service.workload)))
+    await awaitEndedPods(objects, service.workload, signal, isNewJob ? undefined : before);
   // The cause may have been fixed elsewhere, and these pods would wait minutes for their next attempt.
   for (const pod of await newPodsOf(rollout, service)) {
     if (podFailure(pod) !== undefined)
@@ -156,10 +166,14 @@ async function runServices(
         'Interrupted. Any service that was changed goes on rolling out; deploy again to finish.',
       );
     if (!signal.aborted) throw error;
-    return {
-      service: waiting[0]!,
-      reason: `it is not ready after ${timeoutMs / 1_000} s (--timeout)`,
-    };
+    const service = waiting[0]!;
+    const late = `after ${timeoutMs / 1_000} s (--timeout)`;
+    const isRunningTask =
+      service.workload.kind === 'Job' && tracked.get(service.name)?.progress.state === 'started';
+    const reason = isRunningTask
+      ? `it has not exited ${late}. If it is meant to keep running, set x-skein.job: false`
+      : `it is not ready ${late}`;
+    return { service, reason };
   }
 }
 
@@ -188,9 +202,17 @@ async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly Re
   const { objects, app, plan } = rollout;
   const restored: Restored[] = [];
   const signal = abortWithin(rollout.terminal.interrupted, ROLLBACK_TIMEOUT_MS);
-  const handovers = handoversOf(plan.live, app);
+  const successions = app.services
+    .filter(({ name }) => tracked.has(name))
+    .flatMap((to) => predecessorsOf(plan.live, to).map((from) => ({ from, to })));
+  const all = [...handoversOf(plan.live, app), ...successions];
+  // A Job that was ended does not run again, so its successor stays.
+  const handovers = all.filter(({ from }) => from.kind !== 'Job');
+  const successorsOfJobs = all
+    .filter(({ to }) => !handovers.some((one) => one.to === to))
+    .map(({ to }) => idOf(to.workload));
   // A volume goes back only after its new writer has ended.
-  const final = new Set<string>();
+  const final = new Set<string>(successorsOfJobs);
   for (const { from, to } of handovers.filter((one) => tracked.has(one.to.name))) {
     if (tracked.get(to.name)!.progress.state === 'ready') final.add(idOf(from));
     else await endWorkload(objects, to.workload, signal).catch(() => final.add(idOf(from)));

@@ -17,6 +17,8 @@ export interface ServiceImage {
   readonly healthcheck?: ComposeHealthcheck;
   /** The paths of the Dockerfile's VOLUME. */
   readonly volumes?: readonly string[];
+  /** Whether the Dockerfile has EXPOSE. */
+  readonly exposesPorts?: true;
   /** Set if the image runs on only some of the cluster's machines. */
   readonly architectures?: readonly string[];
   /** The IDs of the users and groups that the project names, by `accountKey`. */
@@ -28,10 +30,11 @@ export interface ServiceImage {
 export function declaredBy({
   Healthcheck: check,
   Volumes,
-}: ImageConfig): Pick<ServiceImage, 'healthcheck' | 'volumes'> {
+  ExposedPorts,
+}: ImageConfig): Pick<ServiceImage, 'healthcheck' | 'volumes' | 'exposesPorts'> {
   const duration = (ns: number | undefined): string | undefined =>
     ns ? `${Math.ceil(ns / 1e6)}ms` : undefined;
-  return compact<Pick<ServiceImage, 'healthcheck' | 'volumes'>>({
+  return compact<Pick<ServiceImage, 'healthcheck' | 'volumes' | 'exposesPorts'>>({
     healthcheck: compact<ComposeHealthcheck>({
       test: check?.Test ?? undefined,
       interval: duration(check?.Interval),
@@ -41,6 +44,7 @@ export function declaredBy({
       retries: check?.Retries,
     }),
     volumes: Object.keys(Volumes ?? {}).sort(),
+    exposesPorts: Object.keys(ExposedPorts ?? {}).length > 0 || undefined,
   });
 }
 

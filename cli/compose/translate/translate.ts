@@ -25,7 +25,8 @@ import { policyOf } from './networks.ts';
 import { podSettingsOf } from './pod.ts';
 import { aliasesOf, internalServices, routesOf } from './services.ts';
 import { reportUnsupportedKeys } from './supported-keys.ts';
-import { isOneShot, revisionOf, templateOf, workloadOf } from './workload.ts';
+import { isOneShot } from './role.ts';
+import { revisionOf, templateOf, workloadOf } from './workload.ts';
 
 const pathText = (path: KeyPath): string =>
   path

@@ -9,6 +9,7 @@ import { EXTENSION } from './extension.ts';
 import { compact, hashOf, metadataOf, REVISION_LABEL, selectorOf } from './names.ts';
 import { networkLabels } from './networks.ts';
 import { deviceAnnotations } from './host-mounts.ts';
+import { isOneShot, isServer } from './role.ts';
 import { aliasesOf } from './services.ts';
 
 /** Earlier revisions keep their images and uploads, for `skein rollout undo`. */
@@ -18,25 +19,6 @@ const MIN_READY_SECONDS = 3;
 /** For `restart: on-failure` without a number. */
 const JOB_RETRIES = 6;
 const ANNOTATION_KEY = /^([a-z\d]([-a-z\d.]*[a-z\d])?\/)?[a-z\d]([-\w.]{0,61}[a-z\d])?$/i;
-
-const isServer = ({
-  service: { ports = [], expose = [], healthcheck },
-  extension,
-}: ServiceContext): boolean =>
-  ports.length + expose.length > 0 || healthcheck !== undefined || extension.host !== undefined;
-
-/** Whether the file says that the service runs to completion. */
-export function isOneShot(context: ServiceContext): boolean {
-  const { key, service, extension, project } = context;
-  const { restart, deploy } = service;
-  const conditions = Object.values(project.model.services).flatMap(
-    ({ depends_on }) => depends_on?.[key]?.condition ?? [],
-  );
-  if (extension.job !== undefined) return extension.job;
-  if (conditions.includes('service_completed_successfully')) return true;
-  if (deploy?.mode === 'replicated-job') return true;
-  return !isServer(context) && (restart === 'no' || deploy?.restart_policy?.condition === 'none');
-}
 
 /** Under Compose, only `always` and `unless-stopped` restart a container that has exited with 0. */
 function mayComplete(context: ServiceContext): boolean {

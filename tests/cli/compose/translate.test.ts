@@ -22,6 +22,22 @@ const specOf = (app: Application, id: string): Readonly<Record<string, unknown>>
   manifestsOf(app).find((object) => idOf(object) === id)!.spec!;
 
 describe('the translation of a Compose project', () => {
+  for (const [kind, db, more] of [
+    ['Deployment', { volumes: ['data:/data'] }],
+    ['Deployment', { command: 'postgres -c fsync=on' }],
+    ['Deployment', { command: ['sh', '-c', 'chown redis /data && exec redis-server'] }],
+    ['Deployment', {}, { depends_on: { db: { condition: 'service_healthy' } } }],
+    ['Deployment', { command: 'work' }, { restart: 'no', expose: [80] }],
+    ['Job', { command: 'pg_dump -U postgres', volumes: ['data:/data'] }],
+    ['Job', { command: 'migrate' }, { depends_on: ['db'] }],
+    ['Job', { volumes: ['data:/data'], 'x-skein': { job: true } }],
+  ] as const)
+    it(`makes a ${kind} of restart: "no" with ${JSON.stringify([db, more ?? {}])}`, () => {
+      const services = { db: { image: 'a', restart: 'no', ...db }, web: { image: 'a', ...more } };
+      const app = translate(JSON.stringify({ services, volumes: { data: {} } }));
+      assert.equal(app.services.find(({ key }) => key === 'db')!.workload.kind, kind);
+    });
+
   it('passes commands on literally', () => {
     const { args } = containerOf(translate(web(`command: [sh, -c, 'echo $$(date) $$$$ $$HOME']`)));
     assert.equal(expandVariables(args![2]!, { date: 'no' }), 'echo $(date) $$ $HOME');

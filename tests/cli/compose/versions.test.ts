@@ -265,6 +265,59 @@ describe('a Compose project', () => {
     assert.notEqual(podOf('db'), undefined);
   });
 
+  for (const [from, to, line] of [
+    ['Job', 'Job', 'up'],
+    ['Job', 'Deployment', 'up'],
+    ['Deployment', 'Job', 'up'],
+    ['Job', 'Deployment', 'rollback 1'],
+  ] as const)
+    it(`ends a running ${from} before the ${to} of \`${line}\` starts`, async () => {
+      const version = (kind: string, command: string): void => {
+        const role = { 'x-skein': { job: kind === 'Job' } };
+        define({ db: { image: 'db:1', command, volumes: ['data:/data:nocopy'], ...role } });
+      };
+      if (line !== 'up') {
+        version(to, 'new');
+        await compose('up');
+      }
+      version(from, 'old');
+      await compose('up');
+      const { write: store } = api.fixture.options.objects;
+      for (const job of view().list('Job'))
+        await store([
+          { type: 'update', kind: 'Job', object: { ...job, status: { conditions: [] } } },
+        ]);
+      const { metadata, spec } = view().list(from)[0]!.spec!.template;
+      const pods = '/api/v1/namespaces/shop/pods';
+      await api.fixture.json('POST', pods, { metadata: { ...metadata, name: 'old' }, spec });
+      const old = () => view().get('Pod', 'shop', 'old')!;
+      await until('the pod has a status', () => old().status?.containerStatuses !== undefined);
+      const setPhase = (phase: 'Running' | 'Failed') =>
+        store([
+          { type: 'update', kind: 'Pod', object: { ...old(), status: { ...old().status, phase } } },
+        ]);
+      await setPhase('Running');
+      const workloads = (): readonly string[] =>
+        [...view().list('Job'), ...view().list('Deployment')].map(
+          (one) => `${one.kind} ${one.spec!.template.spec!.containers[0]!.args![0]}`,
+        );
+
+      version(to, 'new');
+      const overlaps: string[] = [];
+      view().watch(['Job', 'Deployment'], () => {
+        if (workloads().includes(`${to} new`) && old().status?.phase === 'Running')
+          overlaps.push(to);
+      });
+      const deploying = compose(line);
+      await until('the old workload is deleted', () => !workloads().includes(`${from} old`));
+      // A deployment that does not wait needs fewer requests than these to start the new version.
+      for (let request = 0; request < 5; request++) await compose('ps');
+      await setPhase('Failed');
+      await deploying;
+      assert.deepEqual(overlaps, []);
+      assert.deepEqual(workloads(), [`${to} new`]);
+    });
+
   it('has environments with their own files, namespace and cluster', async () => {
     define({ web: { image: 'web:2', command: ['${MODE}', '${URL}'] } });
     write('.env', 'MODE=production\nDOMAIN=example.org\nURL=www');
