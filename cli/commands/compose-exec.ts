@@ -11,7 +11,7 @@ import {
 import { randomBytes } from 'node:crypto';
 import { recordedImages } from '../compose/deploy/project-images.ts';
 import { readLocalContent } from '../compose/deploy/local-files.ts';
-import { oneOffPod } from '../compose/translate/one-off.ts';
+import { ONE_OFF, oneOffPod } from '../compose/translate/one-off.ts';
 import { namedAccounts } from '../compose/translate/service-image.ts';
 import { translateProject } from '../compose/translate/translate.ts';
 import { pairOf } from '../create/maker.ts';
@@ -20,6 +20,7 @@ import type { Command, Invocation } from '../shell/command.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
 import { attachPod } from '../streams/attachment.ts';
+import { runPodCommand } from '../streams/pod-command.ts';
 import { execCommand } from './exec.ts';
 import { runCommand } from './run.ts';
 
@@ -56,8 +57,8 @@ const exec: Command = {
     const key = onlyService(invocation);
     if (args.rest.length === 0) throw wrongUsage('Specify a command.', exec.name);
     const index = args.count('index') ?? 1;
-    const running = (await podsOf(invocation, key)).filter((pod) =>
-      podState(pod).startsWith('running'),
+    const running = (await podsOf(invocation, key)).filter(
+      (pod) => podState(pod).startsWith('running') && pod.metadata?.labels?.[ONE_OFF] === undefined,
     );
     const pod = running[index - 1];
     if (running.length === 0)
@@ -81,10 +82,6 @@ const run: Command = {
   flags: {
     ...selectionFlags,
     ...terminalFlags,
-    interactive: {
-      short: 'i',
-      help: 'pass standard input to the command, also without a terminal',
-    },
     env: runCommand.flags['env']!,
     entrypoint: { value: 'PROGRAM', help: "replace the image's entrypoint" },
     workdir: { short: 'w', value: 'DIR', help: 'the working directory' },
@@ -144,22 +141,25 @@ const run: Command = {
       stdin,
       tty,
     });
+    const resource = (await (await invocation.session()).resources()).named('pods');
+    const target = { resource, namespace, startMs: START_TIMEOUT_MS };
+    const exitCode = await runPodCommand(invocation, {
+      ...target,
+      pod,
+      create: objects.create,
+      stdin: true,
+      tty,
+    });
+    if (exitCode !== undefined) return exitCode;
 
     const attaching = invocationOf(invocation, runCommand, [
       '--restart=Never',
       ...(stdin ? [tty ? '-it' : '-i'] : []),
     ]);
-    const resource = (await (await invocation.session()).resources()).named('pods');
     await objects.create(pod);
     try {
       const { name } = pod.metadata;
-      return await attachPod(attaching, {
-        resource,
-        namespace,
-        name,
-        container: service.name,
-        startMs: START_TIMEOUT_MS,
-      });
+      return await attachPod(attaching, { ...target, name, container: service.name });
     } finally {
       await objects
         .remove(pod)

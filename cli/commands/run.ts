@@ -2,6 +2,7 @@
 
 import { mergePatch } from '../../runtime/index.ts';
 import { attachPod } from '../streams/attachment.ts';
+import { runPodCommand } from '../streams/pod-command.ts';
 import { namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import {
   givenFields,
@@ -172,7 +173,32 @@ export const runCommand: Command = {
       return EXIT.done;
     }
     // Only the output of the pod is printed, without a message about its creation.
-    await makeBuilt(invocation, built, { ...writeOptions, report: () => undefined });
+    const create = (object: ApiObject): Promise<unknown> =>
+      makeBuilt(invocation, [object], { ...writeOptions, report: () => undefined });
+    if (isExposed) await create(serviceOf(args, pod));
+    const { terminal, session } = invocation;
+    const isPiped = args.isSet('stdin') === true && args.isSet('tty') !== true;
+    if (isPiped && args.isSet('rm') === true && restartOf(args) !== 'OnFailure') {
+      const { resources, namespace } = await session();
+      const exitCode = await runPodCommand(invocation, {
+        resource: (await resources()).named('pods'),
+        namespace,
+        startMs,
+        pod,
+        create,
+        stdin: true,
+        tty: false,
+      });
+      if (exitCode !== undefined) {
+        terminal.err(`pod "${name}" deleted\n`);
+        return exitCode;
+      }
+    } else if (args.isSet('tty') !== true && !terminal.isInteractive) {
+      terminal.err(
+        'The output may lack its beginning or come from the log. For exact streams, use -i --rm.\n',
+      );
+    }
+    await create(pod);
     return attend(invocation, name, startMs);
   },
 };

@@ -1,5 +1,6 @@
 // Attaches to the first container of a new pod, and ends with its exit code.
 
+import { pipeline } from 'node:stream/promises';
 import type { Invocation } from '../shell/command.ts';
 import { CommandFailure, EXIT, refused } from '../shell/failure.ts';
 import { joinTerminal } from './joined-terminal.ts';
@@ -64,7 +65,8 @@ async function showLog(invocation: Invocation, pod: AttachedPod): Promise<void> 
   const request = { path: withQuery(path, { container: pod.container, follow: true }) };
   const log = await client.stream(request, terminal.interrupted);
   const shown = isTerminal(terminal.outStream) ? log.compose(shownStream()) : log;
-  for await (const chunk of shown) terminal.outStream.write(chunk as Buffer);
+  terminal.goOnUnread();
+  await pipeline(shown, terminal.outStream, { end: false });
 }
 
 /** Without input, the log is used instead of attaching, because it also contains the earlier output. */

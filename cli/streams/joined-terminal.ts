@@ -2,6 +2,7 @@
 
 import { runExec, type ExecStreams } from './exec-socket.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+import { refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 
 /** Which streams are connected. */
@@ -46,7 +47,30 @@ function rawInput({ input }: Terminal): () => void {
   return () => void keyboard.setRawMode(false);
 }
 
-/** Runs until the process ends, and resolves with its exit code. `argv` is the command of a new process. */
+/** Rejects once one of the user's streams fails, as on a full disk or a closed pipe. */
+function whenStreamFails(terminal: Terminal): Promise<never> {
+  terminal.goOnUnread();
+  return new Promise((_resolve, reject) => {
+    const fail = (action: string) => (error: Error) =>
+      reject(refused(`Failed to ${action} of the command: ${error.message}.`));
+    terminal.input.once('error', fail('read the input'));
+    terminal.outStream.once('error', fail('write the output'));
+    terminal.errStream.once('error', fail('write the error output'));
+  });
+}
+
+/** Stays pending if the output cannot be written, which `whenStreamFails` reports. */
+const whenFlushed = ({ outStream }: Terminal): Promise<void> =>
+  new Promise((resolve) => {
+    outStream.write('', (error) => {
+      if (!error) resolve();
+    });
+  });
+
+/**
+ * Runs until the process ends, and resolves with its exit code. Rejects if a stream breaks. `argv` is the command of a
+ * new process.
+ */
 export async function joinTerminal(
   peer: PeerAccess,
   terminal: Terminal,
@@ -56,15 +80,23 @@ export async function joinTerminal(
 ): Promise<number> {
   const onSize = wants.tty ? sizesOf(terminal) : undefined;
   const restore = wants.tty && wants.stdin ? rawInput(terminal) : () => undefined;
-  try {
-    return await runExec(peer, pathTo(path, argv, wants), {
+  const ended = new AbortController();
+  const failure = whenStreamFails(terminal);
+  const run = async (): Promise<number> => {
+    const exitCode = await runExec(peer, pathTo(path, argv, wants), {
       input: wants.stdin ? terminal.input : undefined,
       out: terminal.outStream,
       err: terminal.errStream,
       ...(onSize === undefined ? {} : { onSize }),
-      interrupted: terminal.interrupted,
+      interrupted: AbortSignal.any([terminal.interrupted, ended.signal]),
     });
+    await whenFlushed(terminal);
+    return exitCode;
+  };
+  try {
+    return await Promise.race([failure, run()]);
   } finally {
+    ended.abort();
     restore();
   }
 }

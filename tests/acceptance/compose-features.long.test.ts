@@ -112,9 +112,9 @@ describe('a Compose project on real machines', function () {
       'two secret-upload\n3\n',
     );
     assert.match(await failure('skein compose run my_api nonsense'), /did not start: .*nonsense/);
-    const deleting = `until skein compose logs my_api | grep -q begun; do sleep 1; done; skein delete pods -n app -l skein.dev/compose-one-off`;
+    const deleting = `until grep -q begun /tmp/run.out; do sleep 1; done; skein delete pods -n app -l skein.dev/compose-one-off`;
     await run(
-      `skein compose run my_api sh -c 'echo begun; exec sleep inf' & ${deleting}; if wait $!; then exit 1; fi`,
+      `skein compose run my_api sh -c 'echo begun; exec sleep inf' >/tmp/run.out & ${deleting}; if wait $!; then exit 1; fi`,
     );
   });
 

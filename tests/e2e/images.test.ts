@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { Event, Pod } from 'kubernetes-types/core/v1.d.ts';
@@ -140,6 +140,20 @@ describe('images of a zone on three machines', function () {
     } finally {
       await own.kill();
     }
+  });
+
+  it('run a command under `compose run`, with all three streams intact', async () => {
+    const file = join(directory, 'compose.yaml');
+    const tool = { image: zone.machineOf('peer-1').image('busybox:1'), command: ['true'] };
+    writeFileSync(file, JSON.stringify({ name: 'tools', services: { tool } }));
+    const compose = (words: readonly string[], input?: string) =>
+      zone.skein('peer-1', ['compose', '-f', file, ...words], input);
+    const deployed = await compose(['up']);
+    assert.equal(deployed.code, 0, deployed.err);
+    const dump = 'row\r\n'.repeat(50_000);
+    const script = 'printf first; cat; echo notice >&2; sleep 999 & exit 3';
+    const { code, out, err } = await compose(['run', '-T', 'tool', 'sh', '-c', script], dump);
+    assert.deepEqual([code, err, out === `first${dump}`], [3, 'notice\n', true]);
   });
 
   it('come from a file where there is no registry, and stay when a machine is lost', async () => {

@@ -16,6 +16,8 @@ import type { PeerParts } from '../peer-parts.ts';
 export interface PodImageStatus extends ImageDescription {
   /** Whether a user loaded the image, so that no registry has its digest. */
   readonly isLoaded: boolean;
+  /** Tells an image without an entrypoint from a peer of 0.4.0 or earlier, whose `config` never has one. */
+  readonly includesCommand?: true;
 }
 
 const kind = 'PodImage';
@@ -34,7 +36,7 @@ export function podImageResource(
     singular: 'podimage',
     kind,
     description:
-      "The `VOLUME`s, the `HEALTHCHECK` and the architectures of the image of a pod's first container. The name is " +
+      "The `VOLUME`s, `HEALTHCHECK`, `EXPOSE`, `ENTRYPOINT`, `CMD` and architectures of the image of a pod's first container. The name is " +
       'that of the pod, whose machine must have pulled the image with containerd.',
     namespaced: true,
     isUnlisted: true,
@@ -50,7 +52,7 @@ export function podImageResource(
       if (!described.ok) return described;
       const reference = imageReferenceIn(view, store.view, namespace, image);
       const isLoaded = keptImage(view, store.view, reference) !== undefined;
-      const status: PodImageStatus = { ...described.value, isLoaded };
+      const status: PodImageStatus = { ...described.value, isLoaded, includesCommand: true };
       return reply({ kind, apiVersion, metadata: { name, namespace }, status });
     },
   };
