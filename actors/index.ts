@@ -41,6 +41,9 @@ export type {
   HostTaint,
   ListenAddress,
 } from './peer/host/host-options.ts';
+export type { ImageHandoverStatus } from './resources/images/handover-resource.ts';
+export { TORN_PREFIX } from './zone/backup/backup-file.ts';
+export { withTornCheck } from './objects/storage/torn-copy.ts';
 export { lockFor, newPassphrase } from './zone/backup/backup-cipher.ts';
 export {
   isRestorePending,

@@ -1,6 +1,6 @@
-// Takes a peer out of its zone permanently: drains its node, hands over its vote, ends its membership.
+// Takes a peer out of its zone permanently: drains its node, hands over its images and its vote, ends its membership.
 //
-//   cordoned -> drained -> Node removed -> out of the zone's log -> left the mesh
+//   images handed over -> cordoned -> drained -> Node removed -> out of the zone's log -> left the mesh
 
 import type { PeerParts } from '../resources/peer-parts.ts';
 import { failed, ok, SkeinError, wait, type Clock, type Result } from '../../runtime/index.ts';
@@ -8,11 +8,14 @@ import type { ApiHandler } from '../api/api-server.ts';
 import { bodyOf } from '../api/request/api-request.ts';
 import type { Status } from '../api/status.ts';
 import type { Objects } from '../objects/objects.ts';
+import { handOverFromPeer } from '../resources/images/handover-resource.ts';
 import { soleReplicaRefusal } from '../objects/storage/replicated-volumes.ts';
 import { soleSnapshotRefusal } from '../objects/storage/volume-replicas.ts';
 
 /** How long the Node of a peer that has just started may take to appear in the log. */
 const REGISTRATION_TIMEOUT_MS = 10_000;
+/** For each of the two handovers: before the node is drained, and after it. */
+const HANDOVER_TIMEOUT_MS = 60_000;
 const DRAIN_TIMEOUT_MS = 90_000;
 const REPLICA_REMOVAL_TIMEOUT_MS = 20_000;
 const POLL_INTERVAL_MS = 100;
@@ -55,7 +58,8 @@ export const evictThrough =
 
 /**
  * Errors: forbidden (the last peer, or the last one that is no witness), timeout (pods did not end), unavailable (no
- * other full peer that runs pods is alive to take over). Completed steps are not undone, and the next call continues from there.
+ * other full peer that runs pods is alive to take over, or it has the only copy of an image and `leavesData` is false).
+ * Completed steps are not undone, and the next call continues from there.
  */
 export async function leaveZone(
   name: string,
@@ -68,6 +72,7 @@ export async function leaveZone(
   }: Pick<PeerParts, 'objects' | 'zoneLog' | 'mesh' | 'store' | 'work'>,
   evict: Evict,
   clock: Clock,
+  leavesData = false,
 ): Promise<Result<void>> {
   const { voters, learners, witnesses } = store.status();
   if (voters.length === 0) {
@@ -99,6 +104,17 @@ export async function leaveZone(
     const sentence = 'the Node of this peer is not registered yet: try again once it is Ready';
     return failed(new SkeinError('unavailable', sentence));
   }
+  const handOver = async (): Promise<Result<void>> => {
+    if (work?.images === undefined) return ok(undefined);
+    const parts = { objects, mesh, store, work };
+    const self = { peer: mesh.self, name };
+    const { message } = await handOverFromPeer(parts, clock, self, HANDOVER_TIMEOUT_MS);
+    return message === undefined || leavesData
+      ? ok(undefined)
+      : failed(new SkeinError('unavailable', `${message}. --leave-data leaves without them`));
+  };
+  const handedOver = await handOver();
+  if (!handedOver.ok) return handedOver;
   const cordoned = await cordon(objects, name);
   if (!cordoned.ok) return cordoned;
   const drained = await drain(objects, name, evict, clock);
@@ -109,6 +125,9 @@ export async function leaveZone(
   if (why !== undefined) {
     return failed(new SkeinError('unavailable', `${why}: try again then, or delete the data`));
   }
+  // Meanwhile an image may have been loaded, or its new holder may have begun to leave.
+  const handedOverAgain = await handOver();
+  if (!handedOverAgain.ok) return handedOverAgain;
   // Removes the volume replicas, or their DRBD devices would keep running without a Skein peer. A hung disk does not
   // block leaving.
   await Promise.race([work?.evacuateReplicas(), wait(clock, REPLICA_REMOVAL_TIMEOUT_MS)]);

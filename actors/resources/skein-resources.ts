@@ -31,7 +31,7 @@ export interface SkeinResourceDependencies extends TokenDependencies, RotationRe
   /** Ends the membership of the peer with this name. Errors: not-found, forbidden, unavailable. */
   readonly removePeer: (name: string, behalf: Behalf) => Promise<Result<PeerId>>;
   /** Drains this peer and ends its membership. Resolves when it has left. */
-  readonly leave: () => Promise<Result<void>>;
+  readonly leave: (leavesData: boolean) => Promise<Result<void>>;
 }
 
 export function skeinResources(
@@ -218,13 +218,14 @@ function leaves(ports: SkeinResourceDependencies): ExtraResource {
     isOfPeer: true,
     description:
       'Drains the peer that receives the request and ends its membership. The response arrives when ' +
-      'it has left.',
+      'it has left. It refuses to take the only copy of a loaded image with it, unless `spec.leaveData` is true.',
     verbs: ['create'],
-    handler: async ({ user }) => {
+    handler: async ({ user, body }) => {
       if (user.name.startsWith(NODE_USER) && user.name !== `${NODE_USER}${ports.name}`) {
         return refuse('forbidden', `${user.name} may not remove ${ports.name} from the zone`);
       }
-      const left = await ports.leave();
+      const { leaveData } = (body['spec'] ?? {}) as { readonly leaveData?: unknown };
+      const left = await ports.leave(leaveData === true);
       if (!left.ok) return left;
       return reply({
         kind: 'Leave',

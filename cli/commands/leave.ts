@@ -6,8 +6,8 @@ import { localClaims } from '../storage/local-data.ts';
 import { STATUS_PATH, type PeerStatus } from './status.ts';
 import { moveVolumesOff } from '../storage/volume-moves.ts';
 
-/** The peer answers only after it has left, and draining takes as long as its pods need to end. */
-const LEAVE_TIMEOUT_MS = 150_000;
+/** The peer answers only after it has left: it hands over its images, and waits for its pods to end. */
+const LEAVE_TIMEOUT_MS = 300_000;
 
 export const leaveCommand: Command = {
   name: 'leave',
@@ -15,7 +15,9 @@ export const leaveCommand: Command = {
   usage: '[--peer URL]',
   flags: {
     'move-volumes': { help: 'first move the claims whose data is only here to other machines' },
-    'leave-data': { help: 'leave even if claims have their only data here; the data stays' },
+    'leave-data': {
+      help: 'leave even if claims or images have their only data here; the data stays',
+    },
   },
   asksPeer: true,
   examples: ['skein leave --peer peer-3'],
@@ -38,7 +40,11 @@ export const leaveCommand: Command = {
     await client.json({
       method: 'POST',
       path: '/apis/skein.dev/v1/leaves',
-      body: { apiVersion: 'skein.dev/v1', kind: 'Leave' },
+      body: {
+        apiVersion: 'skein.dev/v1',
+        kind: 'Leave',
+        spec: { leaveData: args.isSet('leave-data') === true },
+      },
       timeoutMs: LEAVE_TIMEOUT_MS,
     });
     terminal.out(`${status.name} left\n`);

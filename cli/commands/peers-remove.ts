@@ -3,6 +3,7 @@
 import type { Client } from '../client/client.ts';
 import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
+import { handOverImages, leaveDataFlag } from '../images/image-handover.ts';
 import { PEERS_PATH } from './peers.ts';
 import { fetchForecast } from '../output/forecast-text.ts';
 
@@ -37,15 +38,17 @@ export const peersRemoveCommand: Command = {
   name: 'peers remove',
   summary: 'End the membership of a peer, dead or alive',
   usage: 'NAME',
-  flags: {},
+  flags: leaveDataFlag,
   asksPeer: true,
   examples: ['skein peers', 'skein peers remove peer-3', 'skein --peer peer-1 peers remove peer-3'],
-  run: async ({ args, terminal, session }) => {
+  run: async (invocation) => {
+    const { args, terminal, session } = invocation;
     const [name, ...more] = args.positionals;
     if (name === undefined || more.length > 0) {
       throw wrongUsage('Specify one peer: `skein peers` lists them.', 'peers remove');
     }
     const { client } = await session();
+    await handOverImages(invocation, { node: name }, args.isSet('leave-data') === true);
     await client.json({ method: 'DELETE', path: `${PEERS_PATH}/${encodeURIComponent(name)}` });
     terminal.out(`${name} removed\n`);
     terminal.err(

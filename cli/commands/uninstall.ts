@@ -4,6 +4,7 @@ import { parseArguments } from '../shell/arguments.ts';
 import type { Command } from '../shell/command.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import { defaultDataDirectory } from '../kubeconfig/kubeconfig.ts';
+import { handOverOwnImages } from '../service/own-images.ts';
 import { assertServices, readUnit, removeUnit, UNIT } from '../service/systemd.ts';
 import { unitFlags } from '../service/unit.ts';
 import { installCommand } from './install.ts';
@@ -34,6 +35,7 @@ export const uninstallCommand: Command = {
         'Skein is not installed as a service on this machine. `skein uninstall --purge` removes its pods and data.',
       );
     }
+    await handOverOwnImages(named ?? defaultDataDirectory(terminal), terminal);
     await removeUnit(UNIT);
     terminal.out(`The Skein service was removed. These remain:
   ${named ?? defaultDataDirectory(terminal)}, with its membership: \`skein install\` reuses it

@@ -19,6 +19,7 @@ import { ownPaths } from './data-directory.ts';
 import { removeOpenFilesLimit } from './engine-limits.ts';
 import { closeOpenedPorts } from './firewall-ports.ts';
 import { CONFIGURATION_DIRECTORY, readRecord } from './installation-record.ts';
+import { handOverOwnImages } from './own-images.ts';
 import { ENGINE_PACKAGE } from './needed-packages.ts';
 import { hasPrivateEngine, PRIVATE_ENGINE_UNIT, removePrivateEngine } from './private-engine.ts';
 import { DEVICE_DRIVERS } from './service-flags.ts';
@@ -108,6 +109,8 @@ export async function purge(
         `${leave ?? ''}Type yes to continue: `,
     );
   }
+
+  await handOverOwnImages(dataDirectory, terminal);
 
   const log = createStreamLogger({
     stream: terminal.errStream,

@@ -78,6 +78,9 @@ export function authorizeNode(
     case 'skein.dev/leaves':
       // The request removes the peer that receives it, and no other peer.
       return own(verb === 'create', 'a node may remove only itself from the zone');
+    case 'skein.dev/imagehandovers':
+      // The handler refuses a node's request about another node.
+      return own(verb === 'create', 'a node may only hand over its own images');
     case 'skein.dev/probes':
       // For a node's user, the receiving peer probes only that node.
       return own(verb === 'create', 'a node may request probes only of itself');

@@ -6,12 +6,24 @@
 
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { mkdir, open, readdir, rename, rm, stat, statfs, writeFile } from 'node:fs/promises';
+import {
+  mkdir,
+  open,
+  readdir,
+  rename,
+  rm,
+  stat,
+  statfs,
+  utimes,
+  writeFile,
+} from 'node:fs/promises';
 import { join } from 'node:path';
 import { createTurns, failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { BlobUploads, LoadedBlobs } from './loaded-blobs.ts';
 
 const DAY_MS = 86_400_000;
+/** How often a blob that is in use gets a new modification time. */
+const TOUCH_INTERVAL_MS = 3_600_000;
 const PART = '.part';
 /** A namespace's uploads leave this much of the disk free, because the Raft log is on it too. */
 const RESERVED_BYTES = 1 << 30;
@@ -124,10 +136,14 @@ export function createDiskLoadedBlobs(
     removeOthers: async (digests) => {
       const names = new Set([...digests].map(fileNameOf));
       for (const name of await readdir(directory).catch(() => [])) {
-        if (names.has(name.replace(PART, ''))) continue;
         const path = join(directory, name);
-        const { mtimeMs } = await stat(path);
-        if (Date.now() - mtimeMs > DAY_MS) await rm(path, { force: true });
+        const now = new Date();
+        // A transfer may have renamed the file.
+        const found = await stat(path).catch(() => undefined);
+        const ageMs = found === undefined ? 0 : now.getTime() - found.mtimeMs;
+        if (!names.has(name.replace(PART, ''))) {
+          if (ageMs > DAY_MS) await rm(path, { force: true });
+        } else if (ageMs > TOUCH_INTERVAL_MS) await utimes(path, now, now);
       }
     },
   };

@@ -74,26 +74,28 @@ export function serveImageList(stream: Duplex, list: Result<ImageList>): void {
   else stream.destroy(list.error);
 }
 
-const listHeader = z.object({ replicate: z.string() });
+const replicaRequest = z.object({
+  /** The digest of a loaded image. */
+  replicate: z.string(),
+  /** Asks the peer to store the image whatever its rank. Releases up to 0.4 ignore it. */
+  isHandover: z.boolean().optional(),
+});
+export type ReplicaRequest = Readonly<z.infer<typeof replicaRequest>>;
 
-/** The digest of the loaded image that a request is limited to, if any. */
-export const requestedReplica = (header: unknown): string | undefined =>
-  listHeader.safeParse(header).data?.replicate;
+/** Undefined for a request of the whole list. */
+export const requestedReplica = (header: unknown): ReplicaRequest | undefined =>
+  replicaRequest.safeParse(header).data;
 
 /**
- * With `replicate`, the other peer reports only on the loaded image with that digest (`image-replicas.ts`). A peer of
+ * With a request, the other peer reports only on the loaded image with that digest (`image-replicas.ts`). A peer of
  * release 0.2 ignores the field and sends its whole list.
  */
 export async function requestImageList(
   mesh: Pick<Mesh, 'openStream'>,
   peer: string,
-  replicate?: string,
+  request?: ReplicaRequest,
 ): Promise<Result<ImageList>> {
-  const opened = await mesh.openStream(
-    peer,
-    LIST_PROTOCOL,
-    replicate === undefined ? {} : { replicate },
-  );
+  const opened = await mesh.openStream(peer, LIST_PROTOCOL, request ?? {});
   if (!opened.ok) return opened;
   const stream = opened.value;
   stream.end();

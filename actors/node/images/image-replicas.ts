@@ -7,14 +7,14 @@ import { ok, withTimeout, type Clock, type Result } from '../../../runtime/index
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
 import { fetchImage, type FetchBlob } from './blob-fetcher.ts';
 import { LOADED_IMAGE_REPLICAS, holdsLoadedImage, rankPeers } from './blob-sources.ts';
-import { requestImageList, type ImageList } from './image-lists.ts';
+import { requestImageList, type ImageList, type ReplicaRequest } from './image-lists.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
 
 /** A transfer goes on after this time, and the client asks again. */
 const STORE_TIMEOUT_MS = 1_000;
-const RESPONSE_TIMEOUT_MS = 3_000;
+export const RESPONSE_TIMEOUT_MS = 3_000;
 /** How many peers are asked besides this one, in the order in which they rank as holders. */
-const ASKED_LIMIT = 16;
+export const ASKED_LIMIT = 16;
 
 export interface ReplicaDependencies {
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'openStream'>;
@@ -33,7 +33,7 @@ export interface ReplicaStatus {
 
 export interface ImageReplicas {
   /** Serves another peer's request. The list has only the names of the image, if this peer stores it. */
-  readonly store: (digest: string) => Promise<Result<ImageList>>;
+  readonly store: (request: ReplicaRequest) => Promise<Result<ImageList>>;
   /** Returns as soon as enough machines store the image. An image that is not loaded has no holders. */
   readonly replicate: (image: LoadedImage | undefined) => Promise<ReplicaStatus>;
 }
@@ -62,14 +62,15 @@ export function createImageReplicas(deps: ReplicaDependencies): ImageReplicas {
     return balance > 0;
   };
 
-  const store: ImageReplicas['store'] = async (digest) => {
+  const store: ImageReplicas['store'] = async ({ replicate: digest, isHandover = false }) => {
     const images = deps.loaded().filter((one) => one.digest === digest);
     const [image] = images;
-    const fetched =
-      image !== undefined && (await shouldStore(image))
-        ? await withTimeout(clock, STORE_TIMEOUT_MS, fetchImage(fetchBlob, image))
-        : undefined;
-    const loaded = fetched?.ok === true ? images.map(({ name }) => name) : [];
+    if (image !== undefined && (isHandover || (await shouldStore(image))))
+      await withTimeout(clock, STORE_TIMEOUT_MS, fetchImage(fetchBlob, image));
+    const sizes = await Promise.all(
+      image?.blobs.map((blob) => loadedBlobs.size(blob.digest)) ?? [],
+    );
+    const loaded = sizes.includes(undefined) ? [] : images.map(({ name }) => name);
     return ok({ usedBytes: 0, images: [], loaded });
   };
 
@@ -81,7 +82,10 @@ export function createImageReplicas(deps: ReplicaDependencies): ImageReplicas {
       const asked = peers
         .filter((peer) => chosen.has(peer))
         .map(async (peer) => {
-          const request = peer === mesh.self ? store(digest) : requestImageList(mesh, peer, digest);
+          const request =
+            peer === mesh.self
+              ? store({ replicate: digest })
+              : requestImageList(mesh, peer, { replicate: digest });
           const list = await withTimeout(clock, RESPONSE_TIMEOUT_MS, request);
           if (list?.ok === true && list.value.loaded.includes(name)) holders.add(peer);
           if (holders.size >= LOADED_IMAGE_REPLICAS) resolve(holders);

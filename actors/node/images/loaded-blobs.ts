@@ -26,8 +26,8 @@ export interface LoadedBlobs extends BlobUploads {
    */
   readonly sentBy: (namespace: string) => BlobUploads;
   /**
-   * Removes all blobs except the given digests and blobs received within the last day, whose image may still be
-   * uploading.
+   * Removes the blobs that have not been among the given digests, or received, for a day. An image may still be
+   * uploading, or its record may be missing only for a while.
    */
   readonly removeOthers: (digests: ReadonlySet<string>) => Promise<void>;
 }

@@ -1,7 +1,7 @@
 // The loop that replicates loaded images to two peers: fetches the blobs that this peer should store, and deletes
 // unused ones.
 //
-//   reconcile each minute, or when images are added or removed --> fetch blobs one by one --> reconcile again
+//   reconcile each minute, or when images or members change --> fetch blobs one by one --> reconcile again
 
 import { asSkeinError, type LoopDefinition, type SkeinError } from '../../../runtime/index.ts';
 import type { LoadedImage } from '../../objects/images/loaded-images.ts';
@@ -12,6 +12,8 @@ import type { LoadedBlobs } from './loaded-blobs.ts';
 const RECONCILE_INTERVAL_MS = 60_000;
 /** A machine that is down remains a holder for this long, to allow for restarts. */
 const HOLDER_TIMEOUT_MS = 10 * 60_000;
+/** A peer that has just started may not have the records of all images yet. */
+const FIRST_REMOVAL_DELAY_MS = 60 * 60_000;
 
 export interface LoadedImagesOptions {
   readonly self: string;
@@ -20,7 +22,7 @@ export interface LoadedImagesOptions {
   /** All peers with a container engine that have not left the zone, and whether each is alive. */
   readonly peers: () => readonly { readonly peer: string; readonly isAlive: boolean }[];
   readonly fetchBlob: FetchBlob;
-  /** Calls back when images are added or removed. Returns a function that stops watching. */
+  /** Calls back when images are added or removed, or the members change. Returns a function that stops watching. */
   readonly watch: (changed: () => void) => () => void;
 }
 
@@ -28,6 +30,7 @@ export function loadedImagesLoop(options: LoadedImagesOptions): LoopDefinition {
   const { loadedBlobs, self, fetchBlob } = options;
   /** Since when each peer has been down. */
   const goneMs = new Map<string, number>();
+  let startedAtMs: number | undefined;
   let lastReported: string | undefined;
 
   const presentPeers = (nowMs: number): readonly string[] => {
@@ -45,9 +48,11 @@ export function loadedImagesLoop(options: LoadedImagesOptions): LoopDefinition {
   const replicate = async (nowMs: number): Promise<SkeinError | undefined> => {
     const present = presentPeers(nowMs);
     const all = options.loaded();
-    await loadedBlobs.removeOthers(
-      new Set(all.flatMap(({ blobs }) => blobs.map(({ digest }) => digest))),
-    );
+    startedAtMs ??= nowMs;
+    if (nowMs - startedAtMs >= FIRST_REMOVAL_DELAY_MS)
+      await loadedBlobs.removeOthers(
+        new Set(all.flatMap(({ blobs }) => blobs.map(({ digest }) => digest))),
+      );
     let first: SkeinError | undefined;
     for (const image of all.filter(({ digest }) => holdsLoadedImage(digest, self, present))) {
       const fetched = await fetchImage(fetchBlob, image);

@@ -72,6 +72,7 @@ export interface SharedImages {
   readonly loadedBlobs: LoadedBlobs;
   readonly fetchBlob: FetchBlob;
   readonly replicate: ImageReplicas['replicate'];
+  readonly storeReplica: ImageReplicas['store'];
   readonly close: () => void;
 }
 
@@ -110,19 +111,27 @@ export async function requestLoadedBlob(
 /** Replicates loaded images, and tells other peers which images this one has. */
 function serveImages(deps: SharedImagesDependencies): Omit<SharedImages, 'images' | 'problem'> {
   const { engine, mesh, store, loadedBlobs, clock } = deps;
-  const loaded = (): readonly LoadedImage[] => loadedImages(store.view);
+  const loaded = (): readonly LoadedImage[] => keptImages(deps.view, store.view);
   const fetchBlob = createBlobFetcher(loadedBlobs, [
     (digest, offset) => engine.content!.open(digest, offset),
     deps.openRemoteBlob ?? ((digest, offset) => requestLoadedBlob(mesh, clock, digest, offset)),
   ]);
   const replicas = createImageReplicas({ mesh, loadedBlobs, fetchBlob, loaded, clock });
-  const list: SharedImages['list'] = () => listImages(engine, loadedBlobs, loaded());
+  const list: SharedImages['list'] = () =>
+    listImages(engine, loadedBlobs, loadedImages(store.view));
   const close = mesh.handleStream(LIST_PROTOCOL, (_peer, header, stream) => {
-    const digest = requestedReplica(header);
-    const listing = digest === undefined ? list() : replicas.store(digest);
+    const request = requestedReplica(header);
+    const listing = request === undefined ? list() : replicas.store(request);
     void listing.then((listed) => serveImageList(stream, listed));
   });
-  return { list, loadedBlobs, fetchBlob, replicate: replicas.replicate, close };
+  return {
+    list,
+    loadedBlobs,
+    fetchBlob,
+    replicate: replicas.replicate,
+    storeReplica: replicas.store,
+    close,
+  };
 }
 
 export async function openImages(deps: SharedImagesDependencies): Promise<SharedImages> {

@@ -22,7 +22,7 @@ export function resourcesOf(
   prepared: Prepared,
   admission: HostAdmission,
   deps: PeerParts,
-  leave: () => ReturnType<typeof leaveZone>,
+  leave: (leavesData: boolean) => ReturnType<typeof leaveZone>,
 ) {
   const { name, zone } = prepared.credentials.current();
   const own = skeinResources(deps, {

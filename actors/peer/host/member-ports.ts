@@ -104,7 +104,9 @@ export function memberPorts(
       },
       ...machineApi(prepared),
       extras: (deps) =>
-        resourcesOf(prepared, admission, deps, () => end.leave(deps, peer()!.gateway)),
+        resourcesOf(prepared, admission, deps, (leavesData) =>
+          end.leave(deps, peer()!.gateway, leavesData),
+        ),
     },
     restart: (why) => end.fail(new SkeinError('stopped', why, { reason: 'restart' })),
     onFailure: (path, error) => {

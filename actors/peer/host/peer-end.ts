@@ -19,7 +19,11 @@ export interface PeerEnd {
   /** Stores in the data directory that the membership is over, and then fails. */
   readonly endMembership: (why: Error) => Promise<void>;
   /** Drains the node and leaves the zone. */
-  readonly leave: (deps: PeerParts, api: Peer['gateway']) => ReturnType<typeof leaveZone>;
+  readonly leave: (
+    deps: PeerParts,
+    api: Peer['gateway'],
+    leavesData: boolean,
+  ) => ReturnType<typeof leaveZone>;
 }
 
 /** How long API requests in progress may still take when the peer stops. */
@@ -44,13 +48,13 @@ export function createPeerEnd({ options, clock, credentials, crashRecord }: Prep
     fail(why);
   };
   const { name } = credentials.current();
-  const leave: PeerEnd['leave'] = async (deps, api) => {
+  const leave: PeerEnd['leave'] = async (deps, api, leavesData) => {
     if (crashRecord.safeMode !== undefined) {
       const sentence = `${name} is in safe mode and cannot stop its pods: use skein peers remove`;
       return failed(new SkeinError('unavailable', sentence));
     }
     membership.isLeaving = true;
-    const left = await leaveZone(name, deps, evictThrough(api, name), clock);
+    const left = await leaveZone(name, deps, evictThrough(api, name), clock, leavesData);
     membership.isLeaving = left.ok;
     if (!left.ok) return left;
     await credentials.end();

@@ -17,6 +17,7 @@ import { LOADED_PREFIX, loadedImagesRule } from '../../objects/images/loaded-ima
 import type { Feature } from '../feature.ts';
 import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
+import { imageHandoverResource } from '../../resources/images/handover-resource.ts';
 import { imageResource } from '../../resources/images/image-resource.ts';
 import { loadedImagesResource } from '../../resources/images/loaded-image-resource.ts';
 import { podImageResource } from '../../resources/images/pod-image-resource.ts';
@@ -33,6 +34,7 @@ export const imagesFeature: Feature = {
       resources: [
         imageSettingsResource(parts),
         imageResource(parts),
+        imageHandoverResource(parts, clock),
         podImageResource(parts, clock),
         loadedImagesResource(parts, clock),
         namespaceImagesResource(parts, clock),
@@ -85,7 +87,13 @@ function spawnLoadedImages(parts: OpenedParts, { images }: NodeParts): void {
         .map(({ peer, status }) => ({ peer, isAlive: peer === mesh.self || status === 'alive' })),
     fetchBlob: images.fetchBlob,
     watch: (changed) => {
-      const stops = [watchPrefix(store, LOADED_PREFIX, changed), watchReports(store, changed)];
+      const stops = [
+        watchPrefix(store, LOADED_PREFIX, changed),
+        watchReports(store, changed),
+        mesh.onMember((event) => {
+          if (event.type === 'status' || event.keys.includes('drivers')) changed();
+        }),
+      ];
       return () => stops.forEach((stop) => stop());
     },
   };

@@ -4,6 +4,13 @@ import assert from 'node:assert/strict';
 import { imageReferenceIn, keptImages } from '../../../actors/objects/federation/spread-images.ts';
 import { imageSettingsKey } from '../../../actors/objects/images/image-settings.ts';
 import { loadedKey } from '../../../actors/objects/images/loaded-images.ts';
+import type { ExtraReply } from '../../../actors/api/extra-resources.ts';
+import { soleImagesOf } from '../../../actors/objects/images/zone-images.ts';
+import {
+  imageHandoverResource,
+  type ImageHandoverStatus,
+} from '../../../actors/resources/images/handover-resource.ts';
+import { ok, unwrap } from '../../../runtime/index.ts';
 import { APPS, workload } from '../zones/shop.ts';
 import { spreadShop, ZONES, type SpreadShop } from './spread-shop.ts';
 
@@ -48,6 +55,43 @@ describe('the images of a spread namespace', () => {
     await shop.until('the condition', () => shop.condition('Images')?.reason === 'Diverged');
     await shop.zones.pass(1_000);
     assert.deepEqual(references('shop'), ['app:1', byDigest('c'), byDigest('c')]);
+  });
+
+  it('are adopted from a zone that is about to be removed, if their name belongs to the namespace', async () => {
+    await load('office', 'skein.invalid/shop/built:1', 'd');
+    await load('office', 'tool:1', 'e');
+    await deploy('built', 'skein.invalid/shop/built:1');
+    await deploy('tool', 'tool:1');
+    const soleIn = (zone: string) =>
+      soleImagesOf(shop.view(zone), shop.records(zone), 'office').map((one) => one.isAdoptable);
+    await shop.until('the reports', () => ZONES.every((zone) => soleIn(zone).length === 2));
+    assert.deepEqual(
+      [soleIn('paris'), soleIn('office')],
+      [
+        [false, true],
+        [false, false],
+      ],
+    );
+
+    // Simulated machines store no blobs, so one is played.
+    const peer = shop.peer('paris');
+    const members = () => [{ peer: peer.mesh.self, facts: { drivers: ['cri'] } }];
+    const storeReplica = async () => ok({ loaded: ['skein.invalid/shop/built:1'] });
+    const parts = { ...peer, mesh: { ...peer.mesh, members }, work: { images: { storeReplica } } };
+    const { clock } = shop.zones.of('paris').up()[0]!.life.host;
+    const user = { name: 'admin', groups: ['system:masters'] };
+    const request = { body: { spec: { zone: 'office' } }, user, may: () => true };
+    const { handler } = imageHandoverResource(parts as never, clock);
+    const { body } = unwrap(
+      await shop.settle('the handover', handler(request as never)),
+    ) as ExtraReply;
+    assert.deepEqual((body as { status: ImageHandoverStatus }).status.remaining, [
+      'docker.io/library/tool:1',
+    ]);
+    await shop.until('london has it from paris', () => soleIn('london').length === 1);
+    for (const name of ['built', 'tool'])
+      await shop.send('paris', 'DELETE', `${APPS}/deployments/${name}`);
+    await shop.zones.pass(5_000);
   });
 
   it('come only from the home zone without the binding of zone administrators', async () => {

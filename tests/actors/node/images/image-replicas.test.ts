@@ -1,7 +1,7 @@
 // An upload sends only the blobs that no peer has, and ends once two live machines store the image.
 
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, utimesSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { ExtraReply, ExtraRequest } from '../../../../actors/api/extra-resources.ts';
@@ -9,6 +9,7 @@ import { createDiskBlobFiles } from '../../../../actors/node/images/disk-blob-fi
 import { createDiskLoadedBlobs } from '../../../../actors/node/images/disk-loaded-blobs.ts';
 import { openImages } from '../../../../actors/node/images/open-images.ts';
 import type { SharedImagesDependencies } from '../../../../actors/node/images/open-images.ts';
+import { leaveZone } from '../../../../actors/peer/leaving.ts';
 import { loadedImagesResource } from '../../../../actors/resources/images/loaded-image-resource.ts';
 import type { Client, Request } from '../../../../cli/client/client.ts';
 import { blobOf, type ArchivedImage } from '../../../../cli/images/image-archive.ts';
@@ -40,6 +41,13 @@ async function openZone(directory: string, names: readonly string[], engineWithB
   const meshes = createMemoryMeshes(names);
   const requests: string[] = [];
   const clients = new Map<string, Client>();
+  const parts = new Map<string, object>();
+  const cordoned = new Set<string>();
+  const view = {
+    get: (_kind: string, _namespace: string, name: string) => ({
+      spec: { unschedulable: cordoned.has(name) },
+    }),
+  };
   for (const [name, mesh] of meshes) {
     const open = async (digest: string) =>
       name === engineWithBase && digest === BASE.digest
@@ -54,6 +62,15 @@ async function openZone(directory: string, names: readonly string[], engineWithB
       store,
       clock,
     } as unknown as SharedImagesDependencies);
+    const status = () => ({ voters: names, learners: [], witnesses: [] });
+    // The first write of a leaving peer cordons its node, and this zone ends the leave there.
+    const write = async () => failed(new SkeinError('stopped', 'it begins to leave'));
+    parts.set(name, {
+      mesh,
+      store: { ...store, status },
+      objects: { view, write },
+      work: { images },
+    });
     const { handler } = loadedImagesResource({ store, mesh, work: { images } }, clock);
     const json = async ({ method, path, body }: Request): Promise<unknown> => {
       requests.push(JSON.stringify(body));
@@ -75,6 +92,15 @@ async function openZone(directory: string, names: readonly string[], engineWithB
   return {
     requests,
     holders,
+    cordoned,
+    setUp: (name: string) => Object.assign(meshes.get(name)!.member(name)!, { status: 'alive' }),
+    removeEngine: (name: string) =>
+      Object.assign(meshes.get(name)!.member(name)!.facts, { drivers: ['process'] }),
+    leave: async (name: string, leavesData = false): Promise<string> => {
+      const own = parts.get(name) as Parameters<typeof leaveZone>[1];
+      const left = await leaveZone(name, own, async () => undefined, clock, leavesData);
+      return left.ok ? 'left' : left.error.code;
+    },
     at: (name: string): Client => clients.get(name)!,
     upload: (name: string, image: ArchivedImage) =>
       uploadImage(clients.get(name)!, image, 'app:1', UNINTERRUPTED),
@@ -99,6 +125,43 @@ describe('the upload of an image', () => {
       assert.ok((await zone.holders(image)).length >= 2);
     }
     assert.ok(zone.requests.join('').length < BASE.sizeBytes / 10, 'chunks are compressed');
+  });
+
+  it('is handed over by a peer that leaves with its only copy, to a machine that stays', async () => {
+    const zone = await openZone(directory, ['a', 'b', 'c', 'd']);
+    const image = imageOf('1');
+    for (const name of ['b', 'c', 'd']) zone.setDown(name);
+    await zone.upload('a', image);
+    for (const name of ['b', 'c', 'd']) zone.setUp(name);
+    zone.cordoned.add('b').add('c');
+    assert.equal(await zone.leave('a'), 'stopped');
+    assert.deepEqual(await zone.holders(image), ['a', 'd']);
+  });
+
+  it('keeps a peer from leaving if no other machine can store it', async () => {
+    const zone = await openZone(directory, ['a', 'b']);
+    zone.removeEngine('b');
+    await zone.upload('a', imageOf('1'));
+    assert.deepEqual(
+      [await zone.leave('a'), await zone.leave('a', true)],
+      ['unavailable', 'stopped'],
+    );
+  });
+
+  it('keeps its blobs for a day after its record is gone, however old they are', async () => {
+    const zone = await openZone(directory, ['a']);
+    const image = imageOf('1');
+    await zone.upload('a', image);
+    const home = join(directory, 'a');
+    const age = (): void => readdirSync(home).forEach((name) => utimesSync(join(home, name), 0, 0));
+    const { removeOthers } = createDiskLoadedBlobs(home);
+    age();
+    await removeOthers(new Set(image.blobs.map(({ digest }) => digest)));
+    await removeOthers(new Set());
+    assert.deepEqual(await zone.holders(image), ['a']);
+    age();
+    await removeOthers(new Set());
+    assert.deepEqual(readdirSync(home), []);
   });
 
   for (const owner of ['a', 'b']) {

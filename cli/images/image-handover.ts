@@ -1,0 +1,50 @@
+// Asks the cluster to hand over the loaded images of a machine or a zone that is about to be removed.
+
+import type { ImageHandoverStatus } from '../../actors/index.ts';
+import type { Client } from '../client/client.ts';
+import type { Invocation } from '../shell/command.ts';
+import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
+import type { FlagDefinitions } from '../shell/flags.ts';
+
+/** Longer than the peer waits for the transfers. */
+const RESPONSE_TIMEOUT_MS = 180_000;
+
+export type ImageOwner = { readonly node: string } | { readonly zone: string };
+
+export const leaveDataFlag: FlagDefinitions = {
+  'leave-data': { help: 'go on even if it has the only copy of a loaded image' },
+};
+
+/** Undefined if the machine is down or stores no images, or if the peer is of a release without handovers. */
+export const requestImageHandover = (
+  client: Client,
+  spec: ImageOwner & { readonly timeoutSeconds?: number },
+): Promise<ImageHandoverStatus | undefined> =>
+  client
+    .json<{ readonly status: ImageHandoverStatus }>({
+      method: 'POST',
+      path: '/apis/skein.dev/v1/imagehandovers',
+      body: { apiVersion: 'skein.dev/v1', kind: 'ImageHandover', spec },
+      timeoutMs: RESPONSE_TIMEOUT_MS,
+    })
+    .then(
+      ({ status }) => status,
+      (error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error as Error)),
+    );
+
+/** Refuses if an image would be lost. With `isForced`, it does not wait for transfers, and only warns. */
+export async function handOverImages(
+  { session, terminal }: Invocation,
+  owner: ImageOwner,
+  isForced: boolean,
+): Promise<void> {
+  const { client } = await session();
+  const spec = { ...owner, ...(isForced && { timeoutSeconds: 0 }) };
+  const status = await requestImageHandover(client, spec).catch((error: unknown) => {
+    if (!isForced && !isForbidden(error)) throw error;
+    return void terminal.err('Warning: its loaded images could not be handed over.\n');
+  });
+  if (status?.message === undefined) return;
+  if (!isForced) throw refused(`${status.message}. --leave-data goes on without them.`);
+  terminal.err(`Warning: load or build these images again: ${status.remaining.join(', ')}.\n`);
+}
