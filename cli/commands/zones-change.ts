@@ -1,6 +1,7 @@
 // `skein zones remove` removes a lost zone; `skein zones recover` continues without the votes of lost zones.
 
 import type { Client } from '../client/client.ts';
+import { handOverImages, leaveDataFlag } from '../images/image-handover.ts';
 import type { Command } from '../shell/command.ts';
 import { EXIT, wrongUsage } from '../shell/failure.ts';
 
@@ -25,7 +26,7 @@ export const zonesRemoveCommand: Command = {
   name: 'zones remove',
   summary: 'Remove a permanently lost zone, by vote of the other zones',
   usage: 'ZONE',
-  flags: {},
+  flags: leaveDataFlag,
   asksPeer: true,
   examples: ['skein zones remove paris'],
   run: async (invocation) => {
@@ -34,6 +35,7 @@ export const zonesRemoveCommand: Command = {
     if (zone === undefined || more.length > 0) {
       throw wrongUsage('Specify one zone: `skein zones` lists them.', 'zones remove');
     }
+    await handOverImages(invocation, { zone }, args.isSet('leave-data') === true);
     const { zones } = await changeZones((await invocation.session()).client, { remove: zone });
     terminal.out(`${zone} removed, zones now: ${zones.join(', ')}\n`);
     terminal.err(

@@ -5,6 +5,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Forecast } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
+import { handOverImages } from '../images/image-handover.ts';
 import { fetchForecast } from '../output/forecast-text.ts';
 import { formatTable } from '../output/table.ts';
 import type { Command, Invocation } from '../shell/command.ts';
@@ -192,6 +193,7 @@ async function giveUp(invocation: Invocation, zone: string): Promise<number> {
   );
   for (const move of started) await followMove(invocation, client, move);
   const stopped = await forecast();
+  await handOverImages(invocation, { zone }, true);
   if (lost !== undefined) await removeZone(invocation, client, zone);
   terminal.out(`${zone} is removed.\n`);
 
