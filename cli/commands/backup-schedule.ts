@@ -6,6 +6,7 @@ import { parseSeconds } from '../shell/durations.ts';
 import { isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import { givenPassphrase, passphraseFlag } from '../backup/passphrase.ts';
 import { assertFreezeHasVolumes, volumeFlags } from '../storage/volume-flags.ts';
+import { volumeReports } from '../storage/volume-reports.ts';
 
 const NAME = 'backup schedule';
 const PATH = '/apis/skein.dev/v1/backupschedules';
@@ -29,6 +30,7 @@ interface Schedule {
     readonly failedAt?: string;
     readonly why?: string;
     readonly by?: string;
+    readonly gaps?: readonly { readonly message: string }[];
   };
 }
 
@@ -42,12 +44,13 @@ function scheduleText({ spec, status }: Schedule): string {
       ? `${everySeconds / 3_600} h`
       : `${Number((everySeconds / 60).toFixed(1))} min`;
   const withVolumes = volumes ? `, with volumes${freeze ? ' and frozen pods' : ''}` : '';
-  const { madeAt, name, failedAt, why, by } = status;
+  const { madeAt, name, failedAt, why, by, gaps = [] } = status;
   return [
     `Every ${every}, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}; ${keep} ${keep === 1 ? 'is' : 'are'} kept.\n`,
     madeAt === undefined
       ? 'No backup has been made yet.\n'
       : `Last: ${name} at ${madeAt}, by ${by}.\n`,
+    ...gaps.map(({ message }) => `Incomplete: it ${message}.\n`),
     failedAt === undefined ? '' : `Failed at ${failedAt} on ${by}: ${why}\n`,
   ].join('');
 }
@@ -67,6 +70,18 @@ async function assertVolumesLevel(client: Client): Promise<void> {
   throw refused(
     `--volumes needs format level ${VOLUMES_LEVEL}, and the cluster has level ${status.level}: upgrade all peers, then run skein upgrade finish. The schedule was not changed.`,
   );
+}
+
+/** Names the claims whose data is in another zone. */
+async function unsavedText(client: Client): Promise<string> {
+  const reports = await volumeReports(client, '').catch(() => []);
+  return reports
+    .filter(({ status }) => status.otherZone !== undefined)
+    .map(
+      ({ metadata, status }) =>
+        `Warning: this schedule does not save claim ${metadata.namespace}/${metadata.name}, whose data is in zone ${status.otherZone}. That zone needs a schedule of its own.\n`,
+    )
+    .join('');
 }
 
 async function set({ args, terminal, session }: Invocation, to: string): Promise<void> {
@@ -95,6 +110,7 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
   const body = { apiVersion: 'skein.dev/v1', kind: 'BackupSchedule', spec };
   await client.json({ method: 'POST', path: PATH, body });
   terminal.err('The first backup starts now. `skein doctor` reports failed and overdue backups.\n');
+  if (spec.volumes === true) terminal.err(await unsavedText(client));
   if (given !== undefined) return;
   terminal.err(
     'The backups can only be decrypted with this passphrase, and it cannot be recovered: store it outside the cluster.\n',

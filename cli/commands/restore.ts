@@ -13,7 +13,8 @@ import {
 } from '../shell/failure.ts';
 import { neededPassphrase, passphraseFlag } from '../backup/passphrase.ts';
 import { fullName, pathOf, targetsOf, type Resource, type Resources } from '../client/resources.ts';
-import { fileOf, fillClaim, hasData } from '../storage/claim-data.ts';
+import { goodCopyText } from '../storage/claim-copies.ts';
+import { fileOf, fillClaim, hasData, warnIfTorn } from '../storage/claim-data.ts';
 import { claimsBeside } from '../storage/claim-groups.ts';
 import { podsWith } from '../storage/claim-holder.ts';
 import { fillPendingClaims } from '../storage/pending-claims.ts';
@@ -90,6 +91,8 @@ async function restore(invocation: Invocation): Promise<number> {
       terminal.err(`${name}: ${failure.message}\n`);
       continue;
     }
+    if (claim !== undefined && done !== LEFT && settings.isDryRun)
+      await warnIfTorn(invocation, file, claim);
     // The files are restored before the pods that use the claim are created.
     if (claim === undefined || done === LEFT || settings.isDryRun) continue;
     const isNew = done === RESTORED;
@@ -111,7 +114,12 @@ async function restore(invocation: Invocation): Promise<number> {
     filled.add(claim.name);
     terminal.out(`${name} has its data as of ${createdAt}\n`);
   }
-  terminal.err(emptyClaims(objects.filter((object) => claimWithData(file, object) === undefined)));
+  terminal.err(
+    await emptyClaims(
+      file,
+      objects.filter((object) => claimWithData(file, object) === undefined),
+    ),
+  );
   return failures[0]?.exitCode ?? EXIT.done;
 }
 
@@ -278,11 +286,17 @@ async function refuseUsed(client: Client, namespace: string, claim: string): Pro
   throw refused(`pods use it: ${names}. Scale them down, then retry.`);
 }
 
-function emptyClaims(objects: readonly ApiObject[]): string {
+async function emptyClaims(file: string, objects: readonly ApiObject[]): Promise<string> {
   const claims = objects.filter(({ kind }) => kind === 'PersistentVolumeClaim');
   if (claims.length === 0) return '';
   const names = claims.map(({ metadata }) => metadata?.name).join(', ');
-  return `The backup has no data for these claims. Those that were recreated start empty: ${names}.\n`;
+  let text = `The backup has no data for these claims. Those that were recreated start empty: ${names}.\n`;
+  for (const { metadata } of claims) {
+    const { namespace = '', name = '' } = metadata ?? {};
+    const good = await goodCopyText(fileOf(file, { namespace, name }));
+    if (good !== '') text += `Claim ${name}:${good}\n`;
+  }
+  return text;
 }
 
 export const restoreCommand: Command = {

@@ -13,6 +13,7 @@ import type { Invocation } from '../shell/command.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
 import { chainOf } from './claim-chain.ts';
+import { goodCopyText, isTorn, markGood, markTorn } from './claim-copies.ts';
 import { withMountedClaim, type ClaimMount } from './claim-holder.ts';
 import { withSnapshot, type SavedClaim } from './frozen-claim.ts';
 import type { HeldClaim } from './claim-pods.ts';
@@ -79,6 +80,8 @@ export interface UnsavedClaims {
   readonly failed: readonly SavedClaim[];
   /** Their data is in another zone, which must save them. */
   readonly skipped: readonly SavedClaim[];
+  /** They were saved, but their files changed meanwhile. */
+  readonly torn: readonly SavedClaim[];
 }
 
 /** Each failure is reported, and does not hold up the other claims. */
@@ -95,6 +98,7 @@ export async function saveClaims(
   await mkdir(`${backup}.volumes`, { recursive: true, mode: 0o700 });
   const failed: SavedClaim[] = [];
   const skipped: SavedClaim[] = [];
+  const torn: SavedClaim[] = [];
   for (const claim of claims) {
     const what = `${claim.namespace}/${claim.name}`;
     try {
@@ -118,6 +122,13 @@ export async function saveClaims(
         skipped.push(claim);
         continue;
       }
+      if (await isTorn(fileOf(backup, claim))) {
+        terminal.err(
+          `${await tornText(backup, claim)} For a consistent copy, back up with --freeze, or stop its pods.\n`,
+        );
+        torn.push(claim);
+        continue;
+      }
       terminal.err(`Saved the data of claim ${what}, ${how}.\n`);
       await recordBackup(there!, claim, label.createdAt);
     } catch (error) {
@@ -126,7 +137,22 @@ export async function saveClaims(
       terminal.err(`Failed to save claim ${what}: ${asFailure(error).message}\n`);
     }
   }
-  return { failed, skipped };
+  return { failed, skipped, torn };
+}
+
+const tornText = async (
+  backup: string,
+  claim: Pick<HeldClaim, 'namespace' | 'name'>,
+): Promise<string> =>
+  `The copy of claim ${claim.namespace}/${claim.name} is torn: files changed while they were read, so a database may not start from it, or lose rows.${await goodCopyText(fileOf(backup, claim))}`;
+
+export async function warnIfTorn(
+  { terminal }: Invocation,
+  backup: string,
+  claim: Pick<HeldClaim, 'namespace' | 'name'>,
+): Promise<void> {
+  if (await isTorn(fileOf(backup, claim)))
+    terminal.err(`Warning: ${await tornText(backup, claim)}\n`);
 }
 
 /** The claim as another zone has it; undefined if it has no volume there. */
@@ -203,7 +229,7 @@ async function fetchTo(
   { passphrase, ...seal }: Seal,
 ): Promise<boolean> {
   const { client } = await session();
-  const { sealVolume, checkVolume } = await load();
+  const { sealVolume, checkVolume, withTornCheck } = await load();
   const signal = terminal.interrupted;
   const body = bodyOf(request);
   // With --freeze, the peer copies all files before its response begins, hence the long timeout.
@@ -218,11 +244,15 @@ async function fetchTo(
     files.destroy();
     return false;
   }
+  let hasChanged = false;
+  const checked = withTornCheck(files, () => void (hasChanged = true));
   await replaceFile(file, async (draft) => {
-    const sealed = sealVolume(seal, { namespace, claim: name }, files);
+    const sealed = sealVolume(seal, { namespace, claim: name }, checked);
     await pipeline(sealed, createWriteStream(draft, { mode: 0o600, flush: true }), { signal });
     await checkVolume(draft, passphrase);
+    if (hasChanged) await markTorn(file);
   });
+  if (!hasChanged) await markGood(file);
   return true;
 }
 
@@ -244,6 +274,7 @@ export async function fillClaim(
   const { openVolume, PENDING_RESTORE } = await load();
   // The files may have another passphrase, so they are opened before the claim is mounted.
   const { files, isSnapshot, createdAt } = await chainOf(fileOf(backup, claim), passphrase);
+  await warnIfTorn(invocation, backup, claim);
   const upload = async (mount: ClaimMount, index: number): Promise<void> => {
     const link = isSnapshot ? { index, count: files.length } : undefined;
     let offset = 0;

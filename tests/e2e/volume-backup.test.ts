@@ -1,7 +1,7 @@
 // Backups with volumes on machines with containerd, in a namespace with Pod Security `restricted` and a quota.
 
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { temporaryDirectory } from './cluster.ts';
@@ -93,6 +93,33 @@ describe('a backup with volumes on containerd', function () {
     );
     const [, folder] = readdirSync(scheduled);
     assert.deepEqual(readdirSync(join(scheduled, folder!)), ['shop.data-db-0', 'shop.data-db-1']);
+  });
+
+  it('reports a torn copy everywhere, and keeps the good one', async () => {
+    const writer = 'echo $$ >/data/writer; while :; do echo row >/data/busy; usleep 1000; done';
+    await inPod(`head -c 20000000 /dev/zero >/data/large; sh -c '${writer}' >/dev/null 2>&1 &`);
+    const file = join(directory, 'cluster.backup');
+    const manual = await skein('backup', file, '--volumes', passphrase);
+    assert.equal(manual.code, 1, manual.err);
+    assert.match(manual.err, /shop\/data-db-0 is torn.*last-good\+shop\.data-db-0/);
+
+    const busy = join(directory, 'busy');
+    cpSync(scheduled, busy, { recursive: true });
+    const [good] = readdirSync(busy);
+    await insist(() => skein('backup', 'schedule', busy, '--volumes', '--keep=1', passphrase));
+    const status = await eventually(
+      () => skein('backup', 'schedule'),
+      ({ out }) => out.includes('Last: '),
+    );
+    await inPod('cd /data; kill $(cat writer)');
+    assert.match(status.out, /torn copy of claim shop\/data-db-0.*\nFailed at /);
+    assert.ok(status.out.includes(`${good} has the last good copy`), status.out);
+    assert.match((await skein('doctor')).out, /^fault {2}the last scheduled backup has a torn/m);
+    assert.match((await skein('volumes')).out, /data-db-0 .* ago \(latest: torn\)$/m);
+    const torn = join(busy, readdirSync(busy)[2]!);
+    const dryRun = ['restore', torn, 'pvc/data-db-1', '-n', 'shop', '--dry-run', '--overwrite'];
+    writeFileSync(join(`${torn}.volumes`, 'torn+shop.data-db-1'), '');
+    assert.match((await skein(...dryRun, passphrase)).err, /is torn.* has the last good copy/);
   });
 
   it('names the claims of a removed machine', async () => {

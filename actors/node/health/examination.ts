@@ -136,6 +136,12 @@ export interface BackupProblem {
   /** The age of the last backup, if it is too old. */
   readonly lateHours?: number;
   readonly failure?: { readonly by: string; readonly why: string };
+  /** The claims of which the last backup has no consistent copy. */
+  readonly gaps?: readonly {
+    readonly isFault: boolean;
+    readonly sentence: string;
+    readonly remedy: string;
+  }[];
 }
 
 /** The Raft membership, compared with the peers that are present. */

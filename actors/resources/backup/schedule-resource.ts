@@ -12,6 +12,7 @@ import {
   scheduleRecord,
   SCHEDULES,
 } from '../../zone/backup/backup-schedule.ts';
+import { gapText, isFault, lacksData } from '../../zone/backup/backup-gaps.ts';
 import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
 
 const NAME = 'zone';
@@ -31,11 +32,21 @@ export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraRe
       madeAtMs,
       failedAtMs,
       making: _making,
+      gaps = [],
       ...told
     } = backupReportRecord.read(store.view) ?? {};
     const times = { madeAt: timeText(madeAtMs), failedAt: timeText(failedAtMs) };
     const metadata = { name: NAME, creationTimestamp: timeText(setAtMs) };
-    return [{ kind, apiVersion, metadata, spec, status: { ...times, ...told } }];
+    const shown = gaps.filter(lacksData).map((gap) => ({ ...gap, message: gapText(gap) }));
+    const faults = gaps.filter(isFault).map(({ claim }) => claim);
+    // Clients that know no gaps must see a failure too.
+    const incomplete = failedAtMs === undefined &&
+      faults.length > 0 && {
+        failedAt: times.madeAt,
+        why: `the backup has no consistent copy of ${faults.join(', ')}`,
+      };
+    const status = { ...times, ...told, ...incomplete, ...(shown.length > 0 && { gaps: shown }) };
+    return [{ kind, apiVersion, metadata, spec, status }];
   };
 
   /** The status of an earlier schedule is deleted with it. */
@@ -79,8 +90,8 @@ export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraRe
     description:
       'The schedule of backups; at most one object, named `zone`. `to` is a directory or ' +
       "`s3://BUCKET/PREFIX`, and `secret` names the bucket's credentials. `atSeconds` counts from " +
-      'midnight, UTC. `keep` is the number of backups to retain. The status has the last success ' +
-      'and the last failure.',
+      'midnight, UTC. `keep` is the number of backups to retain. The status has the last backup, ' +
+      'the claims of which it has no consistent copy (`gaps`), and the last failure.',
     spec: backupSchedule,
     verbs: ['get', 'list', 'create', 'delete'],
     handler: async (request) => {

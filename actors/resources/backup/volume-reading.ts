@@ -8,7 +8,7 @@ import type { Clock, Logger, Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import { spool } from '../../node/containers/volumes/disk/spool.ts';
-import { packVolume } from '../../node/containers/volumes/disk/volume-archive.ts';
+import { packLiveVolume, packVolume } from '../../node/containers/volumes/disk/volume-archive.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { claimNameOf, claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import { sealedAuthorityKey } from '../../zone/pki/records.ts';
@@ -50,7 +50,7 @@ export async function readVolume(
   const writers = freeze ? await writingContainers(source, pod, volume) : ok([]);
   if (!writers.ok) return writers;
   if (writers.value.length === 0) {
-    return ok(withIdleTimeout(packVolume(path), clock, UNREAD_TIMEOUT_MS));
+    return ok(withIdleTimeout(packLiveVolume(path), clock, UNREAD_TIMEOUT_MS));
   }
   const frozenFiles = async function* (): AsyncGenerator<Uint8Array> {
     const frozen = await driver.freeze!(writers.value, FREEZE_TIMEOUT_MS);

@@ -2,9 +2,9 @@
 
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { parseTimestamp } from '../../kinds/meta/meta.ts';
-import { charterOf, ownZone, spreadOf } from '../../objects/federation/charter.ts';
-import { usableZones, zoneRefusal } from '../../objects/federation/claim-zones.ts';
+import { parseTimestamp, qualifiedName } from '../../kinds/meta/meta.ts';
+import { ownZone, spreadOf } from '../../objects/federation/charter.ts';
+import { zoneRefusal } from '../../objects/federation/claim-zones.ts';
 import { GOALS, goalOf, type SurvivalGoal } from '../../objects/storage/survival-goal.ts';
 import { BACKED_UP_AT, storageClassOf } from '../../objects/storage/volume-claims.ts';
 import {
@@ -13,7 +13,8 @@ import {
   NEW_VOLUME_OF,
   OLD_VOLUME_OF,
 } from '../../objects/storage/volume-moves.ts';
-import { backupReportRecord, scheduleRecord } from '../../zone/backup/backup-schedule.ts';
+import type { BackupGap } from '../../zone/backup/backup-gaps.ts';
+import { backupReportRecord, scheduleRecord, timeOf } from '../../zone/backup/backup-schedule.ts';
 import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
 import {
   isApplicationClaim,
@@ -25,8 +26,7 @@ import {
 import { gatherFacts, type ForecastDependencies } from './forecast-facts.ts';
 import { checkSurvival, type Survival } from './survival.ts';
 import { isLocal } from '../../objects/storage/local-claims.ts';
-import type { StoreView } from '../../../consensus/index.ts';
-import type { ObjectView } from '../../objects/objects.ts';
+import { absentClaims, otherZoneOf } from '../../objects/storage/remote-claims.ts';
 
 /** An object of kind SurvivalReport in skein.dev/v1. */
 export interface SurvivalReport {
@@ -87,7 +87,10 @@ export interface VolumeReport {
     readonly isLocal: boolean;
     /** Absent while the claim has no volume. */
     readonly protection: ClaimProtection | undefined;
+    /** The time of its last consistent copy. */
     readonly lastBackup: string | undefined;
+    /** Why the last scheduled backup has no consistent copy of it. */
+    readonly backupGap?: BackupGap['reason'] | undefined;
     /** The claim whose old volume this one keeps, or for which a move fills it. */
     readonly oldVolumeOf: string | undefined;
     readonly newVolumeOf: string | undefined;
@@ -96,38 +99,28 @@ export interface VolumeReport {
   };
 }
 
-/** Stand-ins for the replicated claims of StatefulSets whose pods have not run in this zone. All namespaces for ''. */
-const absentClaims = (
-  view: ObjectView,
-  records: StoreView,
-  asked: string,
-): readonly Stored<'PersistentVolumeClaim'>[] =>
-  Object.entries(charterOf(records)?.namespaces ?? {})
-    .filter(
-      ([namespace]) =>
-        [namespace, ''].includes(asked) && spreadOf(records, namespace) !== undefined,
-    )
-    .flatMap(([namespace, { writers }]) =>
-      Object.entries(writers?.claims ?? {})
-        .filter(([name]) => view.get('PersistentVolumeClaim', namespace, name) === undefined)
-        .map(([name, { className, storage }]) => ({
-          metadata: { namespace, name, uid: '' },
-          spec: { storageClassName: className, resources: { requests: { storage } } },
-        })),
-    );
-
 export function volumeReports({
   objects: { view },
   store: { view: records },
 }: ForecastDependencies): ExtraResource {
-  const lastBackupMs = (
-    { metadata }: Stored<'PersistentVolumeClaim'>,
+  const gapOf = (claim: Stored<'PersistentVolumeClaim'>): BackupGap | undefined =>
+    backupReportRecord.read(records)?.gaps?.find((gap) => gap.claim === qualifiedName(claim));
+  const scheduledBackupMs = (
+    claim: Stored<'PersistentVolumeClaim'>,
     isScheduled: boolean,
   ): number | undefined => {
-    const scheduledMs =
-      isScheduled && scheduleRecord.read(records)?.volumes === true
-        ? backupReportRecord.read(records)?.madeAtMs
-        : undefined;
+    const gap = gapOf(claim);
+    if (gap !== undefined) return gap.lastGood === undefined ? undefined : timeOf(gap.lastGood);
+    return isScheduled && scheduleRecord.read(records)?.volumes === true
+      ? backupReportRecord.read(records)?.madeAtMs
+      : undefined;
+  };
+  const lastBackupMs = (
+    claim: Stored<'PersistentVolumeClaim'>,
+    isScheduled: boolean,
+  ): number | undefined => {
+    const { metadata } = claim;
+    const scheduledMs = scheduledBackupMs(claim, isScheduled);
     const createdMs = parseTimestamp(metadata.creationTimestamp) ?? 0;
     const times = [scheduledMs, parseTimestamp(metadata.annotations?.[BACKED_UP_AT])].filter(
       (ms): ms is number => ms !== undefined && ms >= createdMs,
@@ -148,15 +141,14 @@ export function volumeReports({
       status: {
         storageClassName: storageClassOf(claim),
         size: claim.status?.capacity?.['storage'] ?? claim.spec?.resources?.requests?.['storage'],
-        otherZone: isHere
-          ? undefined
-          : usableZones(view, records, claim).find((zone) => zone !== ownZone(records)),
+        otherZone: otherZoneOf(view, records, claim),
         machines: machinesOf(view, volume),
         isLocal: volume !== undefined && isLocal(volume) && isApplicationClaim(claim),
         protection: protectionOfClaim({ view, records }, claim),
         lastBackup: timeText(
           lastBackupMs(claim, volume !== undefined && (oldVolumeOf ?? newVolumeOf) === undefined),
         ),
+        backupGap: gapOf(claim)?.reason,
         oldVolumeOf,
         newVolumeOf,
         movingTo: move?.node,
@@ -169,7 +161,7 @@ export function volumeReports({
     singular: 'volumereport',
     kind: 'VolumeReport',
     description:
-      'For each claim: the machines that have its data, the loss that it would survive now, and its last backup.',
+      'For each claim: the machines that have its data, the loss that it would survive now, and its last consistent backup.',
     verbs: ['list'],
     handler: ({ namespace }) => {
       const items = [

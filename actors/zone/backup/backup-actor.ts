@@ -1,6 +1,6 @@
 // The duty that makes scheduled backups, on one peer that holds the cluster's keys.
 //
-//   waiting --period without a backup--> making --complete, with its volumes--> older ones removed --> waiting
+//   waiting --period without a backup--> making --finished, with its volumes--> older ones removed --> waiting
 //      ^                                   '--failed--> recorded for `skein doctor`, retried soon --'
 //
 // A backup's name is recorded before the file is written. If this peer dies before it reports completion, the next
@@ -13,13 +13,18 @@ import {
   type TransactionResult,
 } from '../../../consensus/index.ts';
 import type { Clock, LoopDefinition, Result, StepContext } from '../../../runtime/index.ts';
-import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, unwrap } from '../../../runtime/index.ts';
 import type { Objects, ObjectWrite } from '../../objects/objects.ts';
+import { qualifiedName } from '../../kinds/meta/meta.ts';
+import { absentClaims, otherZoneOf } from '../../objects/storage/remote-claims.ts';
+import { isAuxiliaryClaim } from '../../objects/storage/volume-moves.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { DutyDefinition, DutyLock } from '../duties/duty.ts';
 import { lockCompare, loopWork } from '../duties/duty.ts';
 import { removeOutdated } from './backup-chains.ts';
 import type { BackupLabel } from './backup-file.ts';
+import { withExpected, type BackupGap } from './backup-gaps.ts';
+import { lastGoodCopy } from './backup-retention.ts';
 import type { BackupLock } from './backup-key.ts';
 import type {
   BackupDestination,
@@ -29,14 +34,19 @@ import type {
 import {
   BACKUP_DUTY,
   backupReportRecord,
-  clusterOf,
   fileName,
   scheduleKey,
   scheduleRecord,
   waitMs,
 } from './backup-schedule.ts';
 import type { BackupReport, BackupSchedule, MadeBackup } from './backup-schedule.ts';
-import { saveVolumes, type ReadClaim, type SnapshotReader } from './volume-backups.ts';
+import {
+  fileNameOf,
+  saveVolumes,
+  type ReadClaim,
+  type SnapshotReader,
+  type ZonedClaim,
+} from './volume-backups.ts';
 
 /** The delay before a failed backup is retried. It doubles each time. */
 const RETRY_MS = 5_000;
@@ -77,13 +87,54 @@ function writeReport(
   return store.transact(transaction, inNameOf(BEHALF));
 }
 
+interface FinishedBackup extends MadeBackup {
+  readonly gaps?: readonly BackupGap[];
+}
+
+const claimsOf = ({ objects: { view }, store }: BackupArguments): readonly ZonedClaim[] =>
+  [...view.list('PersistentVolumeClaim'), ...absentClaims(view, store.view, '')]
+    .filter((claim) => !isAuxiliaryClaim(claim))
+    .map((claim) => ({ claim, otherZone: otherZoneOf(view, store.view, claim) }));
+
+/** Saves the volumes, if the backup has any, and removes older backups. Throws if a claim failed. */
+async function finishBackup(
+  work: BackupArguments,
+  schedule: BackupSchedule,
+  destination: BackupDestination,
+  { name, label }: MadeBackup,
+  signal: AbortSignal,
+): Promise<readonly BackupGap[]> {
+  const { objects, dutyLock, readClaim, snapshotsOf } = work;
+  const also = { compare: [lockCompare(dutyLock)], success: [] };
+  const write = (one: ObjectWrite) => objects.write([one], also, BEHALF);
+  const claims = claimsOf(work);
+  const files = new Map(claims.map(({ claim }) => [qualifiedName(claim), fileNameOf(claim)]));
+  const volumes = { name, schedule, destination, claims, readClaim, snapshotsOf, write, signal };
+  const saved: Result<readonly BackupGap[]> =
+    label === undefined
+      ? ok([])
+      : await saveVolumes({ ...volumes, label }).then(ok, (error: unknown) =>
+          failed(asSkeinError(error)),
+        );
+  signal.throwIfAborted();
+  // Also after a failure, or a claim that keeps failing would let the others fill the destination.
+  const retention = { keep: schedule.keep, claims: new Set(files.values()), latest: name };
+  const left = await removeOutdated(destination, retention).catch((error: unknown) => {
+    throw saved.ok ? error : saved.error;
+  });
+  return unwrap(saved).map((gap) => {
+    const lastGood = lastGoodCopy(left, files.get(gap.claim)!);
+    return { ...gap, ...(lastGood !== undefined && { lastGood }) };
+  });
+}
+
 async function makeBackup(
   work: BackupArguments,
   kv: KeyValue,
   schedule: BackupSchedule,
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
-): Promise<Result<MadeBackup>> {
-  const { open, objects, store, dutyLock, readClaim, snapshotsOf } = work;
+): Promise<Result<FinishedBackup>> {
+  const { open, objects, store } = work;
   try {
     const destination = open(schedule.to, accessIn(objects, schedule.secret), signal);
     const begun = backupReportRecord.read(store.view)?.making;
@@ -95,25 +146,8 @@ async function makeBackup(
     const isResumed = isWritten && waitMs(schedule, { madeAtMs: begun.atMs }, clock.wallMs()) > 0;
     const made = isResumed ? ok(begun) : await writeState(work, kv, schedule, destination);
     if (!made.ok) return made;
-    const { name, label } = made.value;
-    if (label !== undefined) {
-      const also = { compare: [lockCompare(dutyLock)], success: [] };
-      const write = (one: ObjectWrite) => objects.write([one], also, BEHALF);
-      const { view } = objects;
-      await saveVolumes({
-        name,
-        label,
-        schedule,
-        destination,
-        view,
-        readClaim,
-        snapshotsOf,
-        write,
-        signal,
-      });
-    }
-    await removeOutdated(destination, clusterOf(name), schedule.keep);
-    return made;
+    const gaps = await finishBackup(work, schedule, destination, made.value, signal);
+    return ok({ ...made.value, gaps });
   } catch (error) {
     return failed(asSkeinError(error));
   }
@@ -162,16 +196,20 @@ function accessIn({ view }: BackupArguments['objects'], secret: string | undefin
 async function reportOutcome(
   args: BackupArguments,
   schedule: KeyValue,
-  made: Result<MadeBackup>,
+  made: Result<FinishedBackup>,
   { clock, log }: StepContext,
 ): Promise<void> {
   const { store, name: by } = args;
-  if (made.ok) log.info('backup completed', { name: made.value.name });
+  if (made.ok)
+    log.info('backup completed', { name: made.value.name, gaps: made.value.gaps?.length ?? 0 });
   else log.warn('backup failed; retrying', { why: made.error.message });
+  const last = backupReportRecord.read(store.view);
+  const earlierGaps = last?.madeAtMs === undefined ? undefined : (last.gaps ?? []);
+  const gaps = withExpected(made.ok ? (made.value.gaps ?? []) : [], earlierGaps);
   const report: BackupReport = made.ok
-    ? { madeAtMs: made.value.atMs, name: made.value.name, by }
+    ? { madeAtMs: made.value.atMs, name: made.value.name, ...(gaps.length > 0 && { gaps }), by }
     : {
-        ...backupReportRecord.read(store.view),
+        ...last,
         failedAtMs: clock.wallMs(),
         why: made.error.message,
         by,

@@ -7,24 +7,20 @@
 
 import { hash32 } from '../../kinds/values/stable-hash.ts';
 import type { BackupDestination } from './backup-destination.ts';
-import { volumeFolder } from './backup-file.ts';
-import { backupsOf, clusterOf, outdated, type BackupSchedule } from './backup-schedule.ts';
+import { PARENT_PREFIX, volumeFolder } from './backup-file.ts';
+import { removableBackups, type Retention, type StoredBackup } from './backup-retention.ts';
+import { backupsOf, clusterOf, stampOf, timeOf, type BackupSchedule } from './backup-schedule.ts';
 
-const MARKER_PREFIX = 'after+';
 const WEEK_MS = 7 * 86_400_000;
 /** The first Monday after the epoch. */
 const MONDAY_MS = 4 * 86_400_000;
 /** A week of hourly backups. A restore reads the whole chain, so more frequent backups have shorter chains. */
 const CHAIN_LIMIT = 168;
 
-/** Such as `20261220T031500Z`. */
-const stampOf = (backup: string): string => backup.slice(clusterOf(backup).length + 1, -7);
-
 /** Chains begin at the same time for all claims, so that the backups of one chain can be removed together. */
 function chainOf(backup: string, everySeconds: number): number {
-  const time = stampOf(backup).replace(/(....)(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:');
   const periodMs = Math.min(WEEK_MS, CHAIN_LIMIT * everySeconds * 1_000);
-  return Math.floor((Date.parse(time) - MONDAY_MS) / periodMs);
+  return Math.floor((timeOf(backup) - MONDAY_MS) / periodMs);
 }
 
 /** Each schedule has a salt of its own, so a chain never mixes passphrases or destinations. */
@@ -36,7 +32,7 @@ export const snapshotName = (schedule: Pick<BackupSchedule, 'lock'>, backup: str
   snapshotPrefix(schedule) + stampOf(backup).toLowerCase();
 
 export const markerFile = (backup: string, parent: string): string =>
-  `${volumeFolder(backup)}/${MARKER_PREFIX}${parent}`;
+  `${volumeFolder(backup)}/${PARENT_PREFIX}${parent}`;
 
 /** Returns a search for the newest backup before `backup`, in the same chain, that has a claim's file. */
 export function createParentSearch(
@@ -61,25 +57,15 @@ export function createParentSearch(
   };
 }
 
-/**
- * Removes the backups beyond the newest `keep`, except those that a retained backup builds on. The newest goes first,
- * so that every backup that is left after a failure can be restored.
- */
+/** Removes the backups that retention does not need. Resolves with those that are left, the oldest first. */
 export async function removeOutdated(
   destination: Pick<BackupDestination, 'list' | 'remove'>,
-  cluster: string,
-  keep: number,
-): Promise<void> {
-  const names = await destination.list();
-  const removable = new Set(outdated(names, cluster, keep));
-  if (removable.size === 0) return;
-  for (const name of backupsOf(names, cluster).toReversed()) {
-    if (removable.has(name)) {
-      await destination.remove(name);
-      continue;
-    }
-    for (const file of await destination.list(volumeFolder(name))) {
-      if (file.startsWith(MARKER_PREFIX)) removable.delete(file.slice(MARKER_PREFIX.length));
-    }
-  }
+  retention: Retention,
+): Promise<readonly StoredBackup[]> {
+  const stored: StoredBackup[] = [];
+  for (const name of backupsOf(await destination.list(), clusterOf(retention.latest)))
+    stored.push({ name, files: new Set(await destination.list(volumeFolder(name))) });
+  const removable = removableBackups(stored, retention);
+  for (const name of removable) await destination.remove(name);
+  return stored.filter(({ name }) => !removable.includes(name));
 }

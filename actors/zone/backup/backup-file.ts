@@ -213,8 +213,15 @@ export interface VolumeManifest {
 /** The folder beside a backup that has the data of its claims. */
 export const volumeFolder = (backup: string): string => `${backup}.volumes`;
 
+export const claimFileName = (namespace: string, claim: string): string => `${namespace}.${claim}`;
+
 export const volumeFile = (backup: string, namespace: string, claim: string): string =>
-  `${volumeFolder(backup)}/${namespace}.${claim}`;
+  `${volumeFolder(backup)}/${claimFileName(namespace, claim)}`;
+
+/** Begins the name of an empty file that names the backup that this one builds on. */
+export const PARENT_PREFIX = 'after+';
+/** Begins the name of an empty file that names a claim's file whose copy is torn. */
+export const TORN_PREFIX = 'torn+';
 
 /** `skein restore` of 0.2.0 sends 2 MiB and up to one chunk more in a request, which must fit the API's limit. */
 const VOLUME_CHUNK_BYTES = 128 << 10;

@@ -1,4 +1,4 @@
-// The backup schedule: when backups are due, where they go, and which old ones are removed. Pure.
+// The backup schedule: when backups are due, where they go, and how they are named. Pure.
 //
 //   schedule   one record in the store, set by an administrator
 //   report     a second record with the outcome of the last attempts, written by the duty
@@ -8,6 +8,7 @@ import { defineRecord, type RecordValue, type StoreView } from '../../../consens
 import { isObject } from '../../../runtime/index.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import type { BackupLabel } from './backup-file.ts';
+import { backupGapSchema, gapRemedy, gapText, isFault, lacksData } from './backup-gaps.ts';
 import { backupLock } from './backup-key.ts';
 
 export const BACKUP_DUTY = 'backup';
@@ -55,9 +56,11 @@ const madeBackupSchema = z.object({
 export type MadeBackup = RecordValue<typeof madeBackupSchema>;
 
 const backupReportSchema = z.object({
-  /** The time and name of the last complete backup. */
+  /** The time and name of the last finished backup. */
   madeAtMs: z.number().exactOptional(),
   name: z.string().exactOptional(),
+  /** The claims of which that backup has no consistent copy. Reports of 0.4.0 and earlier do not list them. */
+  gaps: z.array(backupGapSchema).readonly().exactOptional(),
   /** Recorded before the backup is written, so that the duty's next holder can recognise the file if it exists. */
   making: madeBackupSchema.exactOptional(),
   /** Set while the last attempt failed. */
@@ -106,6 +109,11 @@ export interface BackupProblem {
   /** Set when the last backup is older than it may be. */
   readonly lateHours?: number;
   readonly failure?: { readonly by: string; readonly why: string };
+  readonly gaps?: readonly {
+    readonly isFault: boolean;
+    readonly sentence: string;
+    readonly remedy: string;
+  }[];
 }
 
 /** How long a late backup may take to succeed before it is reported. */
@@ -119,8 +127,14 @@ export function backupProblemOf(view: Records, nowMs: number): BackupProblem | u
   const ageMs = nowMs - (report?.madeAtMs ?? schedule.setAtMs);
   const isLate = ageMs > schedule.everySeconds * 1_000 + GRACE_MS;
   const { why, by = '' } = report ?? {};
-  if (!isLate && why === undefined) return undefined;
+  const gaps = (report?.gaps ?? []).filter(lacksData).map((gap) => ({
+    isFault: isFault(gap),
+    sentence: `the last scheduled backup ${gapText(gap)}`,
+    remedy: gapRemedy(gap),
+  }));
+  if (!isLate && why === undefined && gaps.length === 0) return undefined;
   return {
+    ...(gaps.length > 0 && { gaps }),
     ...(isLate && { lateHours: Math.floor(ageMs / 3_600_000) }),
     ...(why !== undefined && { failure: { by, why } }),
   };
@@ -132,19 +146,18 @@ export const fileName = (cluster: string, atMs: number): string =>
 
 export const clusterOf = (backup: string): string => backup.slice(0, backup.lastIndexOf('-'));
 
+/** Such as `20261220T031500Z`. */
+export const stampOf = (backup: string): string => backup.slice(clusterOf(backup).length + 1, -7);
+
+export const timeOf = (backup: string): number =>
+  Date.parse(stampOf(backup).replace(/(....)(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:'));
+
 /** The cluster's backups, the oldest first. Files with other names are ignored. */
 export function backupsOf(names: readonly string[], cluster: string): readonly string[] {
   const isOurs = (name: string): boolean =>
     name.startsWith(`${cluster}-`) && /^\d{8}T\d{6}Z\.backup$/.test(name.slice(cluster.length + 1));
   return names.filter(isOurs).sort();
 }
-
-/** The backups beyond the newest `keep`. */
-export const outdated = (
-  names: readonly string[],
-  cluster: string,
-  keep: number,
-): readonly string[] => backupsOf(names, cluster).slice(0, -keep);
 
 /**
  * The schedule is written through the `backupschedules` resource. The leader has already checked that the user may use

@@ -1,8 +1,23 @@
-// Finds scheduled backups that fail or are too old.
+// Finds scheduled backups that fail, are too old, or lack a consistent copy of a claim.
 
 import type { Check } from '../examination.ts';
 
-export const backupCheck: Check = ({ backup }) => {
+/** More claims are only counted. */
+const NAMED_LIMIT = 3;
+
+const gapCheck: Check = ({ backup }) =>
+  (['fault', 'note'] as const).flatMap((severity) => {
+    const gaps = (backup?.gaps ?? []).filter(({ isFault }) => isFault === (severity === 'fault'));
+    if (gaps.length === 0) return [];
+    const named = gaps.slice(0, NAMED_LIMIT);
+    const more = gaps.length - named.length;
+    const sentences = named.map(({ sentence }) => sentence);
+    if (more > 0) sentences.push(`skein backup schedule lists ${more} more`);
+    const remedy = [...new Set(named.map((gap) => gap.remedy))].join('; ');
+    return [{ check: 'backups', severity, peers: [], sentence: sentences.join('; '), remedy }];
+  });
+
+const failureCheck: Check = ({ backup }) => {
   if (backup === undefined) return [];
   const { failure, lateHours } = backup;
   if (failure === undefined && lateHours === undefined) return [];
@@ -19,3 +34,5 @@ export const backupCheck: Check = ({ backup }) => {
     },
   ];
 };
+
+export const backupCheck: Check = (...facts) => [...failureCheck(...facts), ...gapCheck(...facts)];

@@ -17,7 +17,7 @@ interface VolumeReport extends AnyObject {
 
 interface BackupSchedule {
   readonly spec: { readonly to: string; readonly everySeconds: number; readonly volumes?: boolean };
-  readonly status: { readonly madeAt?: string };
+  readonly status: { readonly madeAt?: string; readonly why?: string };
 }
 
 /** The schedule covers the whole zone, and only administrators may read it. */
@@ -41,6 +41,7 @@ function Backups({ nowMs }: { nowMs: number }): VNode | null {
           </>
         )}
       </p>
+      {status?.why !== undefined && <p>The last attempt failed: {plainText(status.why)}.</p>}
       {spec?.volumes !== true && (
         <Command line="skein backup schedule DIRECTORY --volumes > passphrase" />
       )}

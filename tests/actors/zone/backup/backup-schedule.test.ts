@@ -1,12 +1,13 @@
 // When a backup is due, which old ones go, and what a person is told.
 
 import assert from 'node:assert/strict';
+import { withExpected, type BackupGap } from '../../../../actors/zone/backup/backup-gaps.ts';
 import {
   fileName,
-  outdated,
   reportKey,
   scheduleKey,
   backupProblemOf,
+  backupsOf,
   waitMs,
 } from '../../../../actors/zone/backup/backup-schedule.ts';
 
@@ -26,15 +27,14 @@ describe('the schedule of backups', () => {
     assert.equal(waitMs(nightly, made(at('06T09:00')), at('07T03:00')), 0);
   });
 
-  it('keeps the newest, and leaves files alone that are not its own', () => {
+  it('sorts its backups by age, and leaves files alone that are not its own', () => {
     const names = [5, 6, 7].map((day) => fileName('skein-1', at(`0${day}T03:00`)));
     assert.equal(names[0], 'skein-1-20260305T030000Z.backup');
     const others = ['skein-1-mine.backup', 'skein-10-20260101T000000Z.backup', 'notes'];
-    assert.deepEqual(outdated([...others, ...names.toReversed()], 'skein-1', 2), names.slice(0, 1));
-    assert.deepEqual(outdated(names, 'skein-1', 3), []);
+    assert.deepEqual(backupsOf([...others, ...names.toReversed()], 'skein-1'), names);
   });
 
-  it('reports a problem when the last backup failed or is too old', () => {
+  it('reports a problem when the last backup failed, is too old or has gaps', () => {
     const setAtMs = at('05T00:00');
     const lock = {
       publicKey: Buffer.alloc(32).toString('base64'),
@@ -55,5 +55,14 @@ describe('the schedule of backups', () => {
     assert.deepEqual(told(made(at('05T03:00')), at('06T04:30')), { lateHours: 25 });
     const failed = { ...made(at('05T03:00')), failedAtMs: at('05T04:00'), why: 'no room' };
     assert.deepEqual(told(failed, at('05T04:01')), { failure: { by: 'one', why: 'no room' } });
+
+    const moved = { claim: 'shop/db', reason: 'other-zone' } as const;
+    const faultsOf = (gaps: readonly BackupGap[]) =>
+      told({ ...made(at('05T03:00')), gaps }, at('05T04:00'))?.gaps?.map(({ isFault }) => isFault);
+    const fromTheStart = withExpected([moved], undefined);
+    assert.deepEqual(faultsOf(withExpected([moved], [])), [true]);
+    assert.deepEqual(faultsOf(withExpected([moved], fromTheStart)), [false]);
+    assert.deepEqual(faultsOf(withExpected([{ ...moved, reason: 'torn' }], undefined)), [true]);
+    assert.equal(faultsOf([{ ...moved, reason: 'unbound' }]), undefined);
   });
 });

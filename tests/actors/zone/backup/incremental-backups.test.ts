@@ -33,7 +33,7 @@ async function check(destination: BackupDestination): Promise<void> {
       label: { cluster: 'c', zone: 'z', createdAt: '', revision: 1 },
       schedule: { lock, everySeconds: 86_400 },
       destination,
-      view: { list: () => claims } as VolumeBackup['view'],
+      claims: claims.map((claim) => ({ claim })) as VolumeBackup['claims'],
       readClaim: async function* () {},
       snapshotsOf: (claim) => async (request, save) => {
         if (claim.metadata?.name === 'standby') return;
@@ -46,7 +46,7 @@ async function check(destination: BackupDestination): Promise<void> {
       write: () => Promise.resolve(ok(undefined)),
       signal,
     });
-    await removeOutdated(destination, 'c', 2);
+    await removeOutdated(destination, { keep: 2, claims: new Set(['shop.db']), latest: name });
     const left = backupsOf(await destination.list(), 'c').map((one) => Number(one.slice(8, 10)));
     return [(await destination.list(`${name}.volumes`)).toSorted(), left];
   };

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { lockFor, withPendingRestore } from '../../../../actors/index.ts';
+import { TORN_MARK } from '../../../../actors/objects/storage/torn-copy.ts';
 import type { BackupDestination } from '../../../../actors/zone/backup/backup-destination.ts';
 import { openBackupDestination } from '../../../../actors/zone/backup/destinations/open-destination.ts';
 import { saveVolumes, type VolumeBackup } from '../../../../actors/zone/backup/volume-backups.ts';
@@ -21,16 +22,17 @@ const claim = (name: string, phase = 'Bound') => ({
 async function check(destination: BackupDestination): Promise<void> {
   const read: string[] = [];
   const schedule = { lock: await lockFor('a passphrase for tests'), everySeconds: 3_600 };
-  const save = (claims: readonly object[], broken = ''): Promise<void> =>
+  const save = (claims: readonly object[], broken = ''): Promise<unknown> =>
     saveVolumes({
       name: 'one.backup',
       label: { cluster: 'c', zone: 'z', createdAt: '', revision: 1 },
       schedule,
       destination,
-      view: { list: () => claims } as VolumeBackup['view'],
+      claims: claims.map((one) => ({ claim: one })) as VolumeBackup['claims'],
       readClaim: async function* ({ claim: { metadata } }) {
         read.push(metadata.name);
         yield Buffer.from('files');
+        if (metadata.name === 'busy') yield* [TORN_MARK.subarray(0, 5), TORN_MARK.subarray(5)];
         if (metadata?.name === broken) throw new Error('its node is down');
       },
       snapshotsOf: () => undefined,
@@ -45,6 +47,11 @@ async function check(destination: BackupDestination): Promise<void> {
   assert.deepEqual(read, ['a', 'b', 'a']);
   assert.deepEqual(await destination.list('one.backup.volumes'), ['shop.a', 'shop.b']);
   await assert.rejects(save([withPendingRestore(claim('c'))]), /shop\/c: the claim is waiting/);
+  assert.deepEqual(await save([...claims, claim('busy'), claim('gone', 'Lost')]), [
+    { claim: 'shop/unbound', reason: 'unbound' },
+    { claim: 'shop/busy', reason: 'torn' },
+    { claim: 'shop/gone', reason: 'lost' },
+  ]);
   await destination.remove('one.backup');
   assert.deepEqual(await destination.list(), []);
 }

@@ -5,6 +5,7 @@ import { spawn } from 'node:child_process';
 import { PassThrough, type Readable } from 'node:stream';
 import { failed, ok, SkeinError, type Result } from '../../../../../runtime/index.ts';
 import { spawnUnprotected } from '../../../../objects/containers/processes/peer-protection.ts';
+import { TORN_MARK } from '../../../../objects/storage/torn-copy.ts';
 
 const STDERR_LIMIT = 4_096;
 /** A client that fills a volume and sends nothing for this long is considered gone. */
@@ -51,18 +52,52 @@ const startTar = (args: readonly string[]) => {
   const kill = (): void => {
     if (child.exitCode === null) child.kill('SIGKILL');
   };
-  return { child, ended, kill };
+  return {
+    child,
+    ended,
+    kill,
+    sawChanges: () => /: file (changed|removed|shrank) /i.test(errorText),
+  };
 };
 
-/** The stream fails if files cannot be read. Owners are stored as numeric ids. */
-export function packVolume(path: string): Readable {
-  const { child, ended, kill } = startTar(['--numeric-owner', '-C', path, '-cf', '-', '.']);
-  child.stdin.end();
+/** Whether a file or directory has changed since then. False also if `find` is not GNU's, and cannot tell. */
+function hasChangedSince(path: string, sinceMs: number): Promise<boolean> {
+  const args = ['-H', path, '-newerct', `@${(sinceMs / 1_000).toFixed(3)}`, '-print', '-quit'];
+  const child = spawnUnprotected(() =>
+    spawn('find', args, { detached: true, stdio: ['ignore', 'pipe', 'ignore'] }),
+  );
+  return new Promise((resolve) => {
+    child.stdout.on('data', () => resolve(true));
+    child.once('error', () => resolve(false)).once('close', () => resolve(false));
+  });
+}
+
+function pack(path: string, isTorn: (sawChanges: boolean) => Promise<boolean>): Readable {
+  const tar = startTar(['--numeric-owner', '-C', path, '-cf', '-', '.']);
+  tar.child.stdin.end();
   const packed = new PassThrough();
-  child.stdout.pipe(packed, { end: false });
-  packed.once('close', kill);
-  void ended.then((done) => (done.ok ? packed.end() : packed.destroy(done.error)));
+  tar.child.stdout.pipe(packed, { end: false });
+  packed.once('close', tar.kill);
+  void tar.ended.then(async (done) => {
+    if (!done.ok) packed.destroy(done.error);
+    else if (await isTorn(tar.sawChanges())) packed.end(TORN_MARK);
+    else packed.end();
+  });
   return packed;
+}
+
+/** Packs a snapshot or a frozen volume. The stream fails if files cannot be read. Owners are stored as numeric ids. */
+export const packVolume = (path: string): Readable =>
+  pack(path, (sawChanges) => Promise.resolve(sawChanges));
+
+/**
+ * Packs a volume to which pods may write, and marks the stream if it is torn. tar notices only a change to the file that
+ * it is reading, but a change to any other file also makes the copy a mix of two states.
+ */
+export function packLiveVolume(path: string): Readable {
+  // Rounded up, since the clock has only milliseconds. tar takes longer than that to start.
+  const sinceMs = Date.now() + 1;
+  return pack(path, async (sawChanges) => sawChanges || hasChangedSince(path, sinceMs));
 }
 
 /** A volume that is being filled, chunk by chunk. */
