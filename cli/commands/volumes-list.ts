@@ -77,6 +77,7 @@ function rowOf(volume: ListedVolume): readonly string[] {
     size = '-',
     usedBytes,
     lastBackup,
+    backupGap,
   } = volume.status;
   const where = [otherZone, machines.join(',')].filter(Boolean).join('/') || '-';
   return [
@@ -86,7 +87,8 @@ function rowOf(volume: ListedVolume): readonly string[] {
     size,
     usedBytes === undefined ? '-' : binaryBytesText(usedBytes),
     survivesText(volume),
-    lastBackup === undefined ? 'never' : `${agoText(lastBackup, Date.now())} ago`,
+    (lastBackup === undefined ? 'never' : `${agoText(lastBackup, Date.now())} ago`) +
+      (backupGap === undefined ? '' : ` (latest: ${backupGap === 'torn' ? 'torn' : 'no data'})`),
   ];
 }
 
