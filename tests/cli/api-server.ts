@@ -41,13 +41,19 @@ export interface Person {
   /** Whether the terminal is interactive. */
   readonly isInteractive?: boolean;
   readonly interrupted?: AbortSignal;
+  /** Standard output cannot be written, as on a full disk. */
+  readonly hasBrokenOutput?: boolean;
   /** Called with the output while the command runs. */
   readonly onOut?: (text: string) => void;
 }
 
 /** Runs one command line as that person and collects what it prints. */
 export async function runAs(person: Person, line: readonly string[]): Promise<Ran> {
-  const out = new PassThrough();
+  const full = {
+    transform: (_chunk: unknown, _encoding: unknown, done: (error: Error) => void) =>
+      done(new Error('no space left')),
+  };
+  const out = new PassThrough(person.hasBrokenOutput === true ? full : {});
   const err = new PassThrough();
   const texts: [string, string] = ['', ''];
   out.on('data', (chunk: Buffer) => {

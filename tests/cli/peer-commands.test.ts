@@ -1,6 +1,7 @@
 // Commands for peers and pod streams, against an API server whose peers and pods the test supplies.
 
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import type { ExtraResource } from '../../actors/api/extra-resources.ts';
 import type {
@@ -12,7 +13,7 @@ import { peersTable, type PeerObject } from '../../cli/commands/peers.ts';
 import { statusText, type PeerStatus } from '../../cli/commands/status.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import { pod } from '../actors/api/api-fixture.ts';
-import { startApiServer, type ApiServer } from './api-server.ts';
+import { runAs, startApiServer, type ApiServer } from './api-server.ts';
 
 const apiVersion = 'skein.dev/v1';
 
@@ -129,6 +130,11 @@ describe('commands about peers', function () {
           asked.push(body['spec']);
           return ok({ body: { ...body, status: { token: 'skein.d.e' } } });
         }),
+        extra('imagehandovers', async () =>
+          ok({
+            body: { status: { remaining: ['app:1'], message: 'it has the only copy of app:1' } },
+          }),
+        ),
         extra('leaves', async ({ body }) => ok({ body })),
       ],
     });
@@ -374,5 +380,21 @@ describe('commands about peers', function () {
     const refused = await api.skein(['exec', 'web', '--', 'ls']);
     assert.equal(refused.code, 1);
     assert.match(refused.err, /choose one of/);
+  });
+
+  it('exec fails if its output cannot be written', async () => {
+    const environment = { SKEIN_KUBECONFIG: join(api.directory, 'kubeconfig') };
+    const line = ['exec', '-i', 'web', '-c', 'main', '--', 'cat'];
+    const { code, err } = await runAs({ environment, input: 'dump', hasBrokenOutput: true }, line);
+    assert.equal(code, 1);
+    assert.match(err, /Failed to write the output of the command: no space left/);
+  });
+
+  it('peers remove and zones remove refuse to lose the only copy of an image', async () => {
+    for (const kind of ['peers', 'zones']) {
+      const { code, err } = await api.skein([kind, 'remove', 'holder']);
+      assert.equal(code, 1);
+      assert.match(err, /only copy of app:1\. --leave-data/);
+    }
   });
 });

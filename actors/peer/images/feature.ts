@@ -73,7 +73,7 @@ export async function shareImages(
 }
 
 /** Keeps replicas of the images that users have loaded. */
-function spawnLoadedImages(parts: OpenedParts, { images }: NodeParts): void {
+export function spawnLoadedImages(parts: OpenedParts, { images }: NodeParts): void {
   const { system, mesh, store, objects } = parts;
   if (images === undefined) return;
   const options: LoadedImagesOptions = {

@@ -1,6 +1,7 @@
 // An API server on which Compose projects can be deployed. It plays a registry, a machine and the controllers.
 
 import { createHash } from 'node:crypto';
+import { basename } from 'node:path';
 import type { ContainerStatus } from 'kubernetes-types/core/v1.d.ts';
 import type { ExtraResource } from '../../../actors/api/extra-resources.ts';
 import type { ImageConfig } from '../../../actors/index.ts';
@@ -27,16 +28,27 @@ export interface PublishedImage {
 export const digestOf = (content: string): string =>
   `sha256:${createHash('sha256').update(content).digest('hex')}`;
 
-const noImages: ExtraResource = {
+/** The resource calls each image by its last path segment. */
+const loadedImages = (images: Set<string>): ExtraResource => ({
   plural: 'loadedimages',
   singular: 'loadedimage',
   kind: 'LoadedImage',
-  verbs: ['list'],
-  handler: () => Promise.resolve(ok({ body: { metadata: {}, items: [] } })),
-};
+  verbs: ['list', 'delete'],
+  handler: ({ verb, name }) => {
+    const items = [...images].map((image) => ({
+      metadata: { name: basename(image).replace(':', '-') },
+      spec: { image },
+    }));
+    if (verb === 'delete')
+      images.delete(items.find(({ metadata }) => metadata.name === name)!.spec.image);
+    return Promise.resolve(ok({ body: { metadata: {}, items } }));
+  },
+});
 
 export interface ComposeApi extends ApiServer {
   readonly store: MemoryStore;
+  /** The names of the loaded images. */
+  readonly loaded: Set<string>;
   /** By name and tag. */
   readonly registry: Map<string, PublishedImage>;
 }
@@ -121,6 +133,7 @@ export async function startComposeApi(): Promise<ComposeApi> {
   const store = createMemoryStore();
   const objects = createObjects(store);
   const registry: Registry = new Map();
+  const loaded = new Set<string>();
   const podImages: ExtraResource = {
     plural: 'podimages',
     singular: 'podimage',
@@ -134,8 +147,8 @@ export async function startComposeApi(): Promise<ComposeApi> {
       );
     },
   };
-  const api = await startApiServer({ store, extras: [noImages, podImages] });
+  const api = await startApiServer({ store, extras: [loadedImages(loaded), podImages] });
   playMachine(objects, registry);
   playControllers(objects);
-  return { ...api, store, registry };
+  return { ...api, store, registry, loaded };
 }

@@ -318,6 +318,20 @@ describe('a Compose project', () => {
       assert.deepEqual(workloads(), [`${to} new`]);
     });
 
+  it('unloads no built image that another workload of the namespace names', async () => {
+    define({ web: { image: 'web:2' } });
+    await compose('up');
+    const image = 'skein.invalid/shop/shop/web:used';
+    api.loaded.add(image).add('skein.invalid/shop/shop/web:unused');
+    const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image }] } };
+    await api.fixture.json('POST', '/apis/batch/v1/namespaces/shop/cronjobs', {
+      metadata: { name: 'report' },
+      spec: { schedule: '@daily', jobTemplate: { spec: { template } } },
+    });
+    await compose('up');
+    assert.deepEqual([...api.loaded], [image]);
+  });
+
   it('has environments with their own files, namespace and cluster', async () => {
     define({ web: { image: 'web:2', command: ['${MODE}', '${URL}'] } });
     write('.env', 'MODE=production\nDOMAIN=example.org\nURL=www');

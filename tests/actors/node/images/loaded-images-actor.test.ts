@@ -2,7 +2,12 @@ import assert from 'node:assert/strict';
 import { createBlobFetcher } from '../../../../actors/node/images/blob-fetcher.ts';
 import { loadedImagesLoop } from '../../../../actors/node/images/loaded-images-actor.ts';
 import type { LoadedBlobs } from '../../../../actors/node/images/loaded-blobs.ts';
-import type { LoadedImage } from '../../../../actors/objects/images/loaded-images.ts';
+import { rankPeers } from '../../../../actors/node/images/blob-sources.ts';
+import {
+  loadedImageRecords,
+  type LoadedImage,
+} from '../../../../actors/objects/images/loaded-images.ts';
+import { spawnLoadedImages } from '../../../../actors/peer/images/feature.ts';
 import {
   createActorSystem,
   createRingLogger,
@@ -12,6 +17,8 @@ import {
   SkeinError,
   spawnLoop,
 } from '../../../../runtime/index.ts';
+import { spawnOn } from '../../../runtime/simulated-system.ts';
+import { createMemoryStore } from '../../objects/memory-store.ts';
 
 const BYTES = Buffer.from('layer');
 const digestOf = (letter: string): string => `sha256:${letter.repeat(64)}`;
@@ -73,5 +80,37 @@ describe('the loaded images actor', () => {
     spawnLoop(system.spawn, 'kept-images', loop);
     await simulation.run({ untilMs: 1_000 });
     assert.deepEqual([...whole], [THERE]);
+  });
+
+  it('fetches an image as soon as one of its holders has left', async () => {
+    const simulation = createSimulation(1);
+    const store = createMemoryStore();
+    const { name, ...record } = imageOf('docker.io/library/app:1', THERE);
+    store.apply({ compare: [], success: [loadedImageRecords.at(name).put(record)] });
+    const members = rankPeers(THERE, ['a', 'b', 'c']).map((peer) => ({
+      peer,
+      status: 'alive',
+      facts: { drivers: ['cri'] },
+    }));
+    let notify = (_event: object): void => undefined;
+    const onMember = (changed: typeof notify) => {
+      notify = changed;
+      return () => undefined;
+    };
+    const self = members[2]!.peer;
+    const system = { spawn: spawnOn(simulation.peer(self)) };
+    const parts = { system, store, objects: {}, mesh: { self, members: () => members, onMember } };
+    let fetches = 0;
+    const images = {
+      loadedBlobs: memoryBlobs(new Set()),
+      fetchBlob: async () => ok(void fetches++),
+    };
+    spawnLoadedImages(parts as never, { images } as never);
+    await simulation.run({ untilMs: 1_000 });
+    assert.equal(fetches, 0);
+    members[0]!.status = 'left';
+    notify({ type: 'status' });
+    await simulation.run({ untilMs: 2_000 });
+    assert.equal(fetches, 1);
   });
 });
