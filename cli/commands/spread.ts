@@ -3,6 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { PLACEMENT_FIELDS, type PlacementSpec } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
+import { handOverImages, leaveDataFlag } from '../images/image-handover.ts';
 import type { Command } from '../shell/command.ts';
 import { asFailure, EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import type { ZoneObject } from './zones.ts';
@@ -147,6 +148,7 @@ export const spreadCommand: Command = {
     },
     ...Object.fromEntries(SETTINGS.map(({ name, flag }) => [name, flag])),
     adopt: { help: "replace the other zones' own objects of the same names" },
+    ...leaveDataFlag,
     'no-admins': { help: 'give administrators of the other zones no rights in it' },
   },
   asksPeer: true,
@@ -181,6 +183,15 @@ export const spreadCommand: Command = {
       status?.homeOf?.includes(namespace) === true;
     const home = items.find(isHome) ?? items.find(({ status }) => status?.state === 'here');
     const others = (zones ?? known).filter((zone) => zone !== home?.metadata?.name);
+    const dropped = items.some(isHome)
+      ? known.filter((zone) => named?.includes(zone) === false)
+      : [];
+    for (const zone of dropped.filter((one) => one !== home?.metadata?.name))
+      await handOverImages(
+        { session, terminal },
+        { zone, namespace },
+        args.isSet('leave-data') === true,
+      );
 
     const annotations = {
       ...(args.isSet('adopt') === true && { 'skein.dev/adopt': others.join(',') }),

@@ -9,10 +9,12 @@ import type { FlagDefinitions } from '../shell/flags.ts';
 /** Longer than the peer waits for the transfers. */
 const RESPONSE_TIMEOUT_MS = 180_000;
 
-export type ImageOwner = { readonly node: string } | { readonly zone: string };
+export type ImageOwner =
+  | { readonly node: string }
+  | { readonly zone: string; readonly namespace?: string };
 
 export const leaveDataFlag: FlagDefinitions = {
-  'leave-data': { help: 'go on even if it has the only copy of a loaded image' },
+  'leave-data': { help: 'go on even if the only copy of a loaded image is lost' },
 };
 
 /** Undefined if the machine is down or stores no images, or if the peer is of a release without handovers. */
@@ -34,7 +36,7 @@ export const requestImageHandover = (
 
 /** Refuses if an image would be lost. With `isForced`, it does not wait for transfers, and only warns. */
 export async function handOverImages(
-  { session, terminal }: Invocation,
+  { session, terminal }: Pick<Invocation, 'session' | 'terminal'>,
   owner: ImageOwner,
   isForced: boolean,
 ): Promise<void> {
@@ -42,7 +44,7 @@ export async function handOverImages(
   const spec = { ...owner, ...(isForced && { timeoutSeconds: 0 }) };
   const status = await requestImageHandover(client, spec).catch((error: unknown) => {
     if (!isForced && !isForbidden(error)) throw error;
-    return void terminal.err('Warning: its loaded images could not be handed over.\n');
+    return void terminal.err('Warning: the loaded images could not be handed over.\n');
   });
   if (status?.message === undefined) return;
   if (!isForced) throw refused(`${status.message}. --leave-data goes on without them.`);

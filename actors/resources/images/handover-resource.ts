@@ -24,6 +24,8 @@ const spec = z.object({
   /** Either the machine that goes, or the zone. */
   node: z.string().optional(),
   zone: z.string().optional(),
+  /** With `zone`: the zone leaves only this namespace. */
+  namespace: z.string().optional(),
   timeoutSeconds: z.number().min(0).max(120).default(120),
 });
 
@@ -71,11 +73,13 @@ async function adoptImage(
 async function handOverFromZone(
   parts: Parts,
   clock: Clock,
-  zone: string,
+  { zone, namespace }: { readonly zone: string; readonly namespace: string | undefined },
   timeoutMs: number,
   request: ExtraRequest,
 ): Promise<ImageHandoverStatus> {
-  const sole = soleImagesOf(parts.objects.view, parts.store.view, zone);
+  const sole = soleImagesOf(parts.objects.view, parts.store.view, zone).filter(
+    (image) => image.namespace === (namespace ?? image.namespace),
+  );
   const images = sole.filter(({ isAdoptable }) => isAdoptable);
   const deps = dependenciesOf(parts, clock);
   const outcome = await handOverImages(deps, { images, from: undefined, timeoutMs });
@@ -104,7 +108,7 @@ export const imageHandoverResource = (parts: Parts, clock: Clock): ExtraResource
   handler: async (request) => {
     const asked = spec.safeParse(request.body['spec']);
     if (!asked.success) return refuse('invalid', `spec: ${z.prettifyError(asked.error)}`);
-    const { node, zone, timeoutSeconds } = asked.data;
+    const { node, zone, namespace, timeoutSeconds } = asked.data;
     if ((node === undefined) === (zone === undefined))
       return refuse('invalid', 'spec: must have either node or zone');
     const { name: user } = request.user;
@@ -114,7 +118,9 @@ export const imageHandoverResource = (parts: Parts, clock: Clock): ExtraResource
     const respond = (status: ImageHandoverStatus) =>
       reply({ kind, apiVersion, metadata: {}, status });
     if (node === undefined)
-      return respond(await handOverFromZone(parts, clock, zone!, timeoutMs, request));
+      return respond(
+        await handOverFromZone(parts, clock, { zone: zone!, namespace }, timeoutMs, request),
+      );
     const member = parts.mesh.memberNamed(node) ?? parts.mesh.member(node);
     const hasImages = member?.facts.drivers?.includes('cri') === true;
     if (!hasImages || (member.status !== 'alive' && member.peer !== parts.mesh.self))
