@@ -96,8 +96,8 @@ describe('a backup with volumes on containerd', function () {
   });
 
   it('reports a torn copy everywhere, and keeps the good one', async () => {
-    const writer = 'echo $$ >/data/writer; while :; do echo row >/data/busy; usleep 1000; done';
-    await inPod(`head -c 20000000 /dev/zero >/data/large; sh -c '${writer}' >/dev/null 2>&1 &`);
+    const writer = 'echo $$ >/data/writer; while :; do echo row >/data/busy; usleep 20000; done';
+    await inPod(`head -c 8000000 /dev/urandom >/data/large; sh -c '${writer}' >/dev/null 2>&1 &`);
     const file = join(directory, 'cluster.backup');
     const manual = await skein('backup', file, '--volumes', passphrase);
     assert.equal(manual.code, 1, manual.err);

@@ -17,6 +17,9 @@ import { startApiServer, type ApiServer } from '../api-server.ts';
 /** Without replicas, no image is pulled. */
 export const IDLE = { image: 'web:1', deploy: { replicas: 0 } };
 
+/** The annotation of a pod or a Job that does not end by itself. */
+export const ENDLESS = 'test.example/endless';
+
 export interface PublishedImage {
   /** Decides the digest. */
   readonly content: string;
@@ -63,6 +66,7 @@ function playMachine({ view, write }: Objects, registry: Registry): void {
   view.watch(['Pod'], ({ key }) => {
     const pod = view.get('Pod', key.namespace, key.name);
     if (pod === undefined || pod.status?.containerStatuses !== undefined) return;
+    if (pod.metadata.annotations?.[ENDLESS] !== undefined) return;
     const { name, image = '' } = pod.spec!.containers[0]!;
     const found = publishedFor(registry, pod);
     const secrets = (pod.spec!.imagePullSecrets ?? []).flatMap(
@@ -124,6 +128,7 @@ function playControllers({ view, write }: Objects): void {
   view.watch(['Job'], ({ key }) => {
     const found = view.get('Job', key.namespace, key.name);
     if (found === undefined || found.status?.conditions !== undefined) return;
+    if (found.metadata.annotations?.[ENDLESS] !== undefined) return;
     const status = { conditions: [{ type: 'Complete', status: 'True' }] };
     void write([{ type: 'update', kind: 'Job', object: { ...found, status } }]);
   });

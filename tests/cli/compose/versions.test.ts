@@ -6,9 +6,10 @@ import { dirname, join } from 'node:path';
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { pinnedName } from '../../../cli/compose/deploy/image-inspection.ts';
 import { isPullDue } from '../../../cli/compose/deploy/known-images.ts';
+import { REVISION_LABEL } from '../../../cli/compose/translate/names.ts';
 import { until } from '../../until.ts';
 import { runAs, type Person, type Ran } from '../api-server.ts';
-import { digestOf, startComposeApi, type ComposeApi } from './compose-api.ts';
+import { digestOf, ENDLESS, startComposeApi, type ComposeApi } from './compose-api.ts';
 
 describe('a Compose project', () => {
   let api: ComposeApi;
@@ -282,37 +283,44 @@ describe('a Compose project', () => {
       }
       version(from, 'old');
       await compose('up');
-      const { write: store } = api.fixture.options.objects;
-      for (const job of view().list('Job'))
-        await store([
-          { type: 'update', kind: 'Job', object: { ...job, status: { conditions: [] } } },
-        ]);
-      const { metadata, spec } = view().list(from)[0]!.spec!.template;
+      const annotations = { [ENDLESS]: 'true' };
+      const { metadata: own, spec } = view().list(from)[0]!;
+      const { template } = spec!;
+      const { json } = api.fixture;
+      if (from === 'Job') {
+        const jobs = '/apis/batch/v1/namespaces/shop/jobs';
+        await json('DELETE', `${jobs}/${own.name}`, { propagationPolicy: 'Background' });
+        const metadata = { name: own.name, labels: own.labels, annotations };
+        await json('POST', jobs, {
+          metadata,
+          spec: {
+            template: { metadata: { labels: { [REVISION_LABEL]: 'old' } }, spec: template.spec },
+          },
+        });
+      }
       const pods = '/api/v1/namespaces/shop/pods';
-      await api.fixture.json('POST', pods, { metadata: { ...metadata, name: 'old' }, spec });
-      const old = () => view().get('Pod', 'shop', 'old')!;
-      await until('the pod has a status', () => old().status?.containerStatuses !== undefined);
-      const setPhase = (phase: 'Running' | 'Failed') =>
-        store([
-          { type: 'update', kind: 'Pod', object: { ...old(), status: { ...old().status, phase } } },
-        ]);
-      await setPhase('Running');
+      const labels = template.metadata!.labels;
+      await json('POST', pods, {
+        metadata: { name: 'old', labels, annotations },
+        spec: template.spec,
+      });
+      const isOldRunning = (): boolean => view().get('Pod', 'shop', 'old') !== undefined;
       const workloads = (): readonly string[] =>
         [...view().list('Job'), ...view().list('Deployment')].map(
           (one) => `${one.kind} ${one.spec!.template.spec!.containers[0]!.args![0]}`,
         );
 
+      assert.deepEqual([workloads(), isOldRunning()], [[`${from} old`], true]);
       version(to, 'new');
       const overlaps: string[] = [];
       view().watch(['Job', 'Deployment'], () => {
-        if (workloads().includes(`${to} new`) && old().status?.phase === 'Running')
-          overlaps.push(to);
+        if (workloads().includes(`${to} new`) && isOldRunning()) overlaps.push(to);
       });
       const deploying = compose(line);
       await until('the old workload is deleted', () => !workloads().includes(`${from} old`));
       // A deployment that does not wait needs fewer requests than these to start the new version.
       for (let request = 0; request < 5; request++) await compose('ps');
-      await setPhase('Failed');
+      await json('DELETE', `${pods}/old`);
       await deploying;
       assert.deepEqual(overlaps, []);
       assert.deepEqual(workloads(), [`${to} new`]);
