@@ -44,7 +44,8 @@ export async function handOverImages(
   const spec = { ...owner, ...(isForced && { timeoutSeconds: 0 }) };
   const status = await requestImageHandover(client, spec).catch((error: unknown) => {
     if (!isForced && !isForbidden(error)) throw error;
-    return void terminal.err('Warning: the loaded images could not be handed over.\n');
+    terminal.err('Warning: the loaded images could not be handed over.\n');
+    return undefined;
   });
   if (status?.message === undefined) return;
   if (!isForced) throw refused(`${status.message}. --leave-data goes on without them.`);

@@ -40,7 +40,8 @@ export async function goodCopyText(file: string): Promise<string> {
   const replaced = beside(file, LAST_GOOD_PREFIX);
   if (existsSync(replaced))
     return ` The last good copy is ${replaced}: to restore it, rename it to ${basename(file)} and delete ${basename(await tornMarkerOf(file))}.`;
-  const [directory, own] = [dirname(dirname(file)), basename(dirname(file))];
+  const directory = dirname(dirname(file));
+  const own = basename(dirname(file));
   if (!SCHEDULED_SUFFIX.test(own)) return '';
   const clusterOf = (folder: string): string => folder.replace(SCHEDULED_SUFFIX, '');
   const folders = readdirSync(directory).filter((one) => clusterOf(one) === clusterOf(own));

@@ -122,7 +122,8 @@ export async function saveVolumes(backup: VolumeBackup): Promise<readonly Backup
 /** Judges by the files at the destination, which another peer's attempt may have written. */
 function gapOf(zoned: ZonedClaim, files: ReadonlySet<string>): BackupGap | undefined {
   const { otherZone } = zoned;
-  const [claim, file] = [qualifiedName(zoned.claim), fileNameOf(zoned.claim)];
+  const claim = qualifiedName(zoned.claim);
+  const file = fileNameOf(zoned.claim);
   if (files.has(file)) return files.has(TORN_PREFIX + file) ? { claim, reason: 'torn' } : undefined;
   const reason = obstacleOf(zoned) ?? 'other-zone';
   return { claim, reason, ...(otherZone !== undefined && { zone: otherZone }) };
