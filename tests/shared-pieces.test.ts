@@ -68,6 +68,7 @@ describe('the source', () => {
 
       'cli/compose/read/files.ts',
       'cli/dashboard/application/save-yaml.ts',
+      'cli/streams/pod-command.ts',
       'runtime/http-errors.ts',
       // Kubernetes prescribes these messages of statuses, Events and API errors, and gives their details no field.
       'actors/zone/health/symptoms/',
