@@ -1,6 +1,7 @@
 // An API server on which Compose projects can be deployed. It plays a registry, a machine and the controllers.
 
 import { createHash } from 'node:crypto';
+import { basename } from 'node:path';
 import type { ContainerStatus } from 'kubernetes-types/core/v1.d.ts';
 import type { ExtraResource } from '../../../actors/api/extra-resources.ts';
 import type { ImageConfig } from '../../../actors/index.ts';
@@ -16,6 +17,9 @@ import { startApiServer, type ApiServer } from '../api-server.ts';
 /** Without replicas, no image is pulled. */
 export const IDLE = { image: 'web:1', deploy: { replicas: 0 } };
 
+/** The annotation of a pod or a Job that does not end by itself. */
+export const ENDLESS = 'test.example/endless';
+
 export interface PublishedImage {
   /** Decides the digest. */
   readonly content: string;
@@ -27,16 +31,27 @@ export interface PublishedImage {
 export const digestOf = (content: string): string =>
   `sha256:${createHash('sha256').update(content).digest('hex')}`;
 
-const noImages: ExtraResource = {
+/** The resource calls each image by its last path segment. */
+const loadedImages = (images: Set<string>): ExtraResource => ({
   plural: 'loadedimages',
   singular: 'loadedimage',
   kind: 'LoadedImage',
-  verbs: ['list'],
-  handler: () => Promise.resolve(ok({ body: { metadata: {}, items: [] } })),
-};
+  verbs: ['list', 'delete'],
+  handler: ({ verb, name }) => {
+    const items = [...images].map((image) => ({
+      metadata: { name: basename(image).replace(':', '-') },
+      spec: { image },
+    }));
+    if (verb === 'delete')
+      images.delete(items.find(({ metadata }) => metadata.name === name)!.spec.image);
+    return Promise.resolve(ok({ body: { metadata: {}, items } }));
+  },
+});
 
 export interface ComposeApi extends ApiServer {
   readonly store: MemoryStore;
+  /** The names of the loaded images. */
+  readonly loaded: Set<string>;
   /** By name and tag. */
   readonly registry: Map<string, PublishedImage>;
 }
@@ -51,6 +66,7 @@ function playMachine({ view, write }: Objects, registry: Registry): void {
   view.watch(['Pod'], ({ key }) => {
     const pod = view.get('Pod', key.namespace, key.name);
     if (pod === undefined || pod.status?.containerStatuses !== undefined) return;
+    if (pod.metadata.annotations?.[ENDLESS] !== undefined) return;
     const { name, image = '' } = pod.spec!.containers[0]!;
     const found = publishedFor(registry, pod);
     const secrets = (pod.spec!.imagePullSecrets ?? []).flatMap(
@@ -112,6 +128,7 @@ function playControllers({ view, write }: Objects): void {
   view.watch(['Job'], ({ key }) => {
     const found = view.get('Job', key.namespace, key.name);
     if (found === undefined || found.status?.conditions !== undefined) return;
+    if (found.metadata.annotations?.[ENDLESS] !== undefined) return;
     const status = { conditions: [{ type: 'Complete', status: 'True' }] };
     void write([{ type: 'update', kind: 'Job', object: { ...found, status } }]);
   });
@@ -121,6 +138,7 @@ export async function startComposeApi(): Promise<ComposeApi> {
   const store = createMemoryStore();
   const objects = createObjects(store);
   const registry: Registry = new Map();
+  const loaded = new Set<string>();
   const podImages: ExtraResource = {
     plural: 'podimages',
     singular: 'podimage',
@@ -134,8 +152,8 @@ export async function startComposeApi(): Promise<ComposeApi> {
       );
     },
   };
-  const api = await startApiServer({ store, extras: [noImages, podImages] });
+  const api = await startApiServer({ store, extras: [loadedImages(loaded), podImages] });
   playMachine(objects, registry);
   playControllers(objects);
-  return { ...api, store, registry };
+  return { ...api, store, registry, loaded };
 }

@@ -6,9 +6,10 @@ import { dirname, join } from 'node:path';
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { pinnedName } from '../../../cli/compose/deploy/image-inspection.ts';
 import { isPullDue } from '../../../cli/compose/deploy/known-images.ts';
+import { REVISION_LABEL } from '../../../cli/compose/translate/names.ts';
 import { until } from '../../until.ts';
 import { runAs, type Person, type Ran } from '../api-server.ts';
-import { digestOf, startComposeApi, type ComposeApi } from './compose-api.ts';
+import { digestOf, ENDLESS, startComposeApi, type ComposeApi } from './compose-api.ts';
 
 describe('a Compose project', () => {
   let api: ComposeApi;
@@ -263,6 +264,80 @@ describe('a Compose project', () => {
     await compose('up');
     assert.equal(events[0], 'delete db');
     assert.notEqual(podOf('db'), undefined);
+  });
+
+  for (const [from, to, line] of [
+    ['Job', 'Job', 'up'],
+    ['Job', 'Deployment', 'up'],
+    ['Deployment', 'Job', 'up'],
+    ['Job', 'Deployment', 'rollback 1'],
+  ] as const)
+    it(`ends a running ${from} before the ${to} of \`${line}\` starts`, async () => {
+      const version = (kind: string, command: string): void => {
+        const role = { 'x-skein': { job: kind === 'Job' } };
+        define({ db: { image: 'db:1', command, volumes: ['data:/data:nocopy'], ...role } });
+      };
+      if (line !== 'up') {
+        version(to, 'new');
+        await compose('up');
+      }
+      version(from, 'old');
+      await compose('up');
+      const annotations = { [ENDLESS]: 'true' };
+      const { metadata: own, spec } = view().list(from)[0]!;
+      const { template } = spec!;
+      const { json } = api.fixture;
+      if (from === 'Job') {
+        const jobs = '/apis/batch/v1/namespaces/shop/jobs';
+        await json('DELETE', `${jobs}/${own.name}`, { propagationPolicy: 'Background' });
+        const metadata = { name: own.name, labels: own.labels, annotations };
+        await json('POST', jobs, {
+          metadata,
+          spec: {
+            template: { metadata: { labels: { [REVISION_LABEL]: 'old' } }, spec: template.spec },
+          },
+        });
+      }
+      const pods = '/api/v1/namespaces/shop/pods';
+      const labels = template.metadata!.labels;
+      await json('POST', pods, {
+        metadata: { name: 'old', labels, annotations },
+        spec: template.spec,
+      });
+      const isOldRunning = (): boolean => view().get('Pod', 'shop', 'old') !== undefined;
+      const workloads = (): readonly string[] =>
+        [...view().list('Job'), ...view().list('Deployment')].map(
+          (one) => `${one.kind} ${one.spec!.template.spec!.containers[0]!.args![0]}`,
+        );
+
+      assert.deepEqual([workloads(), isOldRunning()], [[`${from} old`], true]);
+      version(to, 'new');
+      const overlaps: string[] = [];
+      view().watch(['Job', 'Deployment'], () => {
+        if (workloads().includes(`${to} new`) && isOldRunning()) overlaps.push(to);
+      });
+      const deploying = compose(line);
+      await until('the old workload is deleted', () => !workloads().includes(`${from} old`));
+      // A deployment that does not wait needs fewer requests than these to start the new version.
+      for (let request = 0; request < 5; request++) await compose('ps');
+      await json('DELETE', `${pods}/old`);
+      await deploying;
+      assert.deepEqual(overlaps, []);
+      assert.deepEqual(workloads(), [`${to} new`]);
+    });
+
+  it('unloads no built image that another workload of the namespace names', async () => {
+    define({ web: { image: 'web:2' } });
+    await compose('up');
+    const image = 'skein.invalid/shop/shop/web:used';
+    api.loaded.add(image).add('skein.invalid/shop/shop/web:unused');
+    const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image }] } };
+    await api.fixture.json('POST', '/apis/batch/v1/namespaces/shop/cronjobs', {
+      metadata: { name: 'report' },
+      spec: { schedule: '@daily', jobTemplate: { spec: { template } } },
+    });
+    await compose('up');
+    assert.deepEqual([...api.loaded], [image]);
   });
 
   it('has environments with their own files, namespace and cluster', async () => {
