@@ -48,9 +48,9 @@ async function backup(invocation: Invocation): Promise<number> {
       return EXIT.done;
     }
     const all = [...claims, ...(await remoteClaims(client, claims))];
-    const { failed, skipped, torn } = await saveClaims(invocation, path, all, passphrase);
+    const { failed, skipped } = await saveClaims(invocation, path, all, passphrase);
     terminal.err(whatIsMissing([...failed, ...skipped]));
-    return failed.length + torn.length > 0 ? EXIT.refused : EXIT.done;
+    return failed.length > 0 ? EXIT.refused : EXIT.done;
   } finally {
     // The file has replaced any earlier backup, so its passphrase is needed whatever fails afterwards.
     if (given === undefined) {

@@ -80,8 +80,6 @@ export interface UnsavedClaims {
   readonly failed: readonly SavedClaim[];
   /** Their data is in another zone, which must save them. */
   readonly skipped: readonly SavedClaim[];
-  /** They were saved, but their files changed meanwhile. */
-  readonly torn: readonly SavedClaim[];
 }
 
 /** Each failure is reported, and does not hold up the other claims. */
@@ -98,7 +96,6 @@ export async function saveClaims(
   await mkdir(`${backup}.volumes`, { recursive: true, mode: 0o700 });
   const failed: SavedClaim[] = [];
   const skipped: SavedClaim[] = [];
-  const torn: SavedClaim[] = [];
   for (const claim of claims) {
     const what = `${claim.namespace}/${claim.name}`;
     try {
@@ -124,9 +121,8 @@ export async function saveClaims(
       }
       if (await isTorn(fileOf(backup, claim))) {
         terminal.err(
-          `${await tornText(backup, claim)} For a consistent copy, back up with --freeze, or stop its pods.\n`,
+          `Warning: ${await tornText(backup, claim)} For a consistent copy, back up with --freeze, or stop its pods.\n`,
         );
-        torn.push(claim);
         continue;
       }
       terminal.err(`Saved the data of claim ${what}, ${how}.\n`);
@@ -137,7 +133,7 @@ export async function saveClaims(
       terminal.err(`Failed to save claim ${what}: ${asFailure(error).message}\n`);
     }
   }
-  return { failed, skipped, torn };
+  return { failed, skipped };
 }
 
 const tornText = async (

@@ -5,6 +5,7 @@
 // Attaching to the command itself would miss its first output, and a log changes line endings and merges the streams.
 // The idle process reads its input, so the pod ends when the client dies and its attachment closes.
 
+import { fstatSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { PodImageStatus } from '../../actors/index.ts';
@@ -190,9 +191,12 @@ async function deletePod({ session }: Invocation, pod: AttachedPod): Promise<voi
   });
 }
 
+const isRegularFile = (stream: object): boolean =>
+  'fd' in stream && typeof stream.fd === 'number' && fstatSync(stream.fd).isFile();
+
 /**
  * Resolves with the command's exit code. Resolves with undefined, after a warning and with nothing run, if the command
- * can only be the container's first process.
+ * can only be the container's first process. That is refused if a stream is redirected to or from a file.
  */
 export async function runPodCommand<Manifest extends object>(
   invocation: Invocation,
@@ -226,8 +230,10 @@ export async function runPodCommand<Manifest extends object>(
     await waitUntil(client, wait, (found) => found === undefined, `pod/${pod.name} to be deleted`);
     if (obstacle !== undefined) break;
   }
-  terminal.err(
-    `Warning: ${obstacle ?? 'no shell starts in the container'}, so the output may be incomplete or changed, and input needs -i. Do not use it for a dump: name the program itself, or use exec.\n`,
-  );
+  const problem = `${obstacle ?? 'no shell starts in the container'}, so the output may be incomplete or changed, and input needs -i`;
+  const remedy = 'name the program itself, or use exec';
+  if ([terminal.input, terminal.outStream].some(isRegularFile))
+    throw refused(`Nothing was run: ${problem}. To write or read a file, ${remedy}.`);
+  terminal.err(`Warning: ${problem}. Do not use it for a dump: ${remedy}.\n`);
   return undefined;
 }

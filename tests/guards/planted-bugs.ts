@@ -228,8 +228,26 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/node/containers/pressure/image-collection', '!needed.has(image.id)', 'true', 'actors/node/containers/pressure/thresholds'],
   ],
   'a scheduled backup is deleted': [
-    ['actors/zone/backup/backup-schedule', '.slice(0, -keep)', '.slice(0, -1)', 'actors/zone/backup/backup-schedule'],
-    ['actors/zone/backup/backup-chains', 'file.startsWith(MARKER_PREFIX)', 'false', 'actors/zone/backup/incremental-backups'],
+    ['actors/zone/backup/backup-retention', '.slice(-keep).map', '.slice(-1).map', 'actors/zone/backup/backup-retention'],
+    ['actors/zone/backup/backup-retention', 'file.startsWith(PARENT_PREFIX)', 'false', 'actors/zone/backup/backup-retention'],
+    ['actors/zone/backup/backup-retention', '&& !files.has(TORN_PREFIX + file)', '', 'actors/zone/backup/backup-retention'],
+    ['actors/zone/backup/backup-retention', 'for (const file of claims)', 'for (const file of [])', 'actors/zone/backup/backup-retention'],
+    ['actors/zone/backup/backup-retention', '.sort().slice(-keep)', '.slice(0, 0)', 'actors/zone/backup/backup-retention'],
+    ['actors/node/containers/volumes/disk/volume-archive', '|| hasChangedSince(path, sinceMs)', '', 'actors/node/containers/volumes/torn-copy'],
+  ],
+  'a machine or a zone goes with a loaded image': [
+    ['actors/peer/leaving', 'message === undefined || leavesData', 'true', 'actors/node/images/image-replicas'],
+    ['actors/node/images/image-handover', 'staying.length > 0', 'false', 'actors/node/images/image-replicas'],
+    ['cli/images/image-handover', 'status?.message === undefined', 'true', 'cli/peer-commands'],
+  ],
+  'the files of a loaded image are deleted': [
+    ['actors/node/images/disk-loaded-blobs', 'ageMs > TOUCH_INTERVAL_MS', 'false', 'actors/node/images/image-replicas'],
+  ],
+  'a built image is unloaded': [
+    ['cli/compose/deploy/removal', '|| foreign.includes(JSON.stringify(image))', '', 'cli/compose/versions'],
+  ],
+  'a running version of a Compose service is deleted': [
+    ['cli/compose/deploy/rollout', 'ending.length > 0 || (before === undefined && runsAlone(service.workload))', 'false', 'cli/compose/versions'],
   ],
   'a peer deletes its Raft log': [
     ['actors/peer/light-peers/peer-role', 'if (left)', 'if (true)', 'actors/peer/light-peers/peer-role'],
