@@ -13,6 +13,7 @@ import type { CsiDirectory } from '../node/storage/csi/csi-directory.ts';
 import type { CsiDriver } from '../node/storage/csi/csi-driver.ts';
 import type { ImageStore } from '../objects/images/image-store.ts';
 import type { SnapshotStore } from '../objects/storage/snapshot-store.ts';
+import type { VolumeTrash } from '../objects/storage/volume-trash.ts';
 import type { MachinePorts, MeshPorts, PeerPorts, PodPorts, ServicePorts } from './peer-ports.ts';
 
 const QUERY_TIMEOUT_MS = 45_000;
@@ -78,6 +79,7 @@ const VOLUME_DISK: PortGuards<VolumeDisk> = {
   remove: CHANGE,
   makeClaim: QUERY,
   removeClaim: CHANGE,
+  undeleteClaim: CHANGE,
   removeEmptyClaims: QUERY,
   claimCapacityBytes: VALUE,
   close: VALUE,
@@ -91,6 +93,7 @@ const SNAPSHOTS: PortGuards<SnapshotStore> = {
   inspect: CHANGE,
   isEmpty: CHANGE,
   remove: CHANGE,
+  undelete: CHANGE,
   unmountAll: CHANGE,
   createLive: CHANGE,
   copyLive: TRANSFER,
@@ -100,6 +103,15 @@ const SNAPSHOTS: PortGuards<SnapshotStore> = {
   hasChanged: CHANGE,
   removeSnapshot: CHANGE,
   receive: TRANSFER,
+};
+
+const TRASH: PortGuards<VolumeTrash> = {
+  describe: CHANGE,
+  list: CHANGE,
+  setKept: CHANGE,
+  usedBytes: CHANGE,
+  erase: TRANSFER,
+  space: QUERY,
 };
 
 /** The ports with timeouts. A call that promises a Result no longer throws, whatever its adapter does. */
@@ -158,13 +170,17 @@ function guardDriver(clock: Clock, driver: ContainerDriver): ContainerDriver {
 
 function guardPods(clock: Clock, pods: PodPorts): PodPorts {
   const { attachedVolumes, createVolumeMounts, snapshotStore, files } = pods;
-  const { openStorageDrivers, staticPods } = pods;
+  const { openStorageDrivers, staticPods, replicaDevices } = pods;
   const disk = 'the disk of volumes';
+  const withTrash = <Port extends { readonly trash: VolumeTrash }>(port: Port): Port => ({
+    ...port,
+    trash: guardPort(clock, disk, port.trash, TRASH),
+  });
   return {
     ...pods,
     createDriver: (range) => guardDriver(clock, pods.createDriver(range)),
     createVolumeDisk: (driver) =>
-      guardPort(clock, disk, pods.createVolumeDisk(driver), VOLUME_DISK),
+      guardPort(clock, disk, withTrash(pods.createVolumeDisk(driver)), VOLUME_DISK),
     createProber: (driver) =>
       guardPort(clock, 'the prober', pods.createProber(driver), {
         probe: { isResult: false, timeoutMs: ({ timeoutMs }) => timeoutMs + QUERY_TIMEOUT_MS },
@@ -176,7 +192,10 @@ function guardPods(clock: Clock, pods: PodPorts): PodPorts {
       createVolumeMounts: (driver) =>
         guardPort(clock, disk, createVolumeMounts(driver), { mount: CHANGE, unmount: CHANGE }),
     }),
-    ...(snapshotStore && { snapshotStore: guardPort(clock, disk, snapshotStore, SNAPSHOTS) }),
+    ...(snapshotStore && {
+      snapshotStore: guardPort(clock, disk, withTrash(snapshotStore), SNAPSHOTS),
+    }),
+    ...(replicaDevices && { replicaDevices: withTrash(replicaDevices) }),
     ...(openStorageDrivers && { openStorageDrivers: () => guardCsi(clock, openStorageDrivers()) }),
     ...(staticPods && { staticPods: guardPort(clock, 'the disk', staticPods, { read: QUERY }) }),
     ...(files && {

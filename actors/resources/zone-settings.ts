@@ -16,8 +16,8 @@ type Records = Pick<Store, 'view' | 'transact'>;
 interface ZoneSettings<Change, Value> extends Pick<ExtraResource, 'plural' | 'singular' | 'kind'> {
   readonly description: string;
   readonly record: TypedRecord<Value>;
-  /** Changes are refused until the zone's format level has this feature. */
-  readonly feature: LevelFeature;
+  /** Changes are refused until the zone's format level has this feature. Absent if earlier releases need not obey. */
+  readonly feature?: LevelFeature;
   readonly spec: z.ZodType<Change>;
   readonly show: () => { readonly spec: object; readonly status?: object };
   /** The value to store after the change. */
@@ -32,7 +32,7 @@ export function zoneSettings<Change, Value>(
   const object = (): object => ({ kind, apiVersion, metadata: { name: NAME }, ...settings.show() });
 
   const set: ExtraResource['handler'] = async (request) => {
-    if (!hasLevelFeature(store.view, settings.feature)) {
+    if (settings.feature !== undefined && !hasLevelFeature(store.view, settings.feature)) {
       const remedy = 'finish the upgrade first, with `skein upgrade finish`';
       return refuse('invalid', `peers of an earlier release would ignore ${plural}: ${remedy}`);
     }

@@ -126,7 +126,7 @@ async function checkClaims(
   for (const { claim } of services.flatMap(({ claims }) => claims)) {
     if ((await objects.get('PersistentVolumeClaim', claim)) === undefined)
       throw refused(
-        `Version ${number} needs the volume ${claim}, which was deleted. Nothing was changed. Restore it from a backup first.`,
+        `Version ${number} needs the volume ${claim}, which was deleted. Nothing was changed. First bring it back with \`skein volumes undelete\`, or from a backup.`,
       );
   }
 }

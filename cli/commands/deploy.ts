@@ -291,6 +291,8 @@ async function undeploy({ args, terminal }: Invocation, objects: ProjectObjects)
     formatTable(rows) ||
       `Project ${objects.project} has nothing in namespace ${objects.namespace}.\n`,
   );
+  if (!keepsVolumes && owned.some(isClaim))
+    terminal.err('`skein volumes trash` shows administrators what can still be undeleted.\n');
 }
 
 export const deployCommand: Command = {
@@ -313,7 +315,9 @@ export const deployCommand: Command = {
       value: 'TIME',
       help: `how long a pull, and the rollout, may take (default: ${DEFAULT_TIMEOUT})`,
     },
-    'delete-volumes': { help: 'delete the volumes that the file no longer has, with their data' },
+    'delete-volumes': {
+      help: 'delete the volumes that the file no longer has; their data goes to the trash',
+    },
     'remove-orphans': { help: 'remove the services that the file no longer has, without asking' },
     'dry-run': { help: 'show the plan, and build and change nothing' },
     output: {
@@ -346,7 +350,7 @@ export const undeployCommand: Command = {
   usage: '',
   flags: {
     ...projectFlags,
-    'delete-volumes': { help: 'also delete the volumes, with their data' },
+    'delete-volumes': { help: 'also delete the volumes; their data goes to the trash' },
   },
   asksPeer: true,
   examples: ['skein undeploy', 'skein undeploy -p shop --delete-volumes'],

@@ -9,6 +9,7 @@ import { formatTable } from '../output/table.ts';
 import { namespaceFlag, type Command } from '../shell/command.ts';
 import { agoText } from '../shell/durations.ts';
 import { isForbidden, wrongUsage } from '../shell/failure.ts';
+import { readTrash, trashNote } from '../storage/deleted-volumes.ts';
 import { volumeReports } from '../storage/volume-reports.ts';
 import type { Client } from '../client/client.ts';
 
@@ -108,7 +109,7 @@ export const volumesCommand: Command = {
     const format = outputFormat(args.text('output'), NAME);
     if (args.positionals.length > 0)
       throw wrongUsage(
-        'Give no argument, or a subcommand: `skein volumes move`, `skein volumes import`, `skein volumes export`.',
+        'Give no argument, or a subcommand: `skein volumes move`, `skein volumes import`, `skein volumes export`, `skein volumes trash`, `skein volumes undelete`, `skein volumes purge`.',
         NAME,
       );
     const opened = await session();
@@ -122,11 +123,12 @@ export const volumesCommand: Command = {
       return terminal.out(
         formatValue({ kind: 'VolumeReportList', apiVersion: 'skein.dev/v1', items }, format),
       );
-    if (items.length === 0)
-      return terminal.err(`There are no claims${named ? ` in namespace ${named}` : ''}.\n`);
     const header = ['NAMESPACE', 'NAME', 'CLASS', 'MACHINE', 'SIZE', 'USED', 'SURVIVES', 'BACKUP'];
-    return terminal.out(
-      formatTable([header, ...items.map((one) => [one.metadata.namespace, ...rowOf(one)])]),
-    );
+    const rows = items.map((one) => [one.metadata.namespace, ...rowOf(one)]);
+    if (rows.length > 0) terminal.out(formatTable([header, ...rows]));
+    else terminal.err(`There are no claims${named ? ` in namespace ${named}` : ''}.\n`);
+    // Only administrators may see the trash, and peers of earlier releases have none.
+    const trash = await readTrash({ args, session }).catch(() => ({ copies: [] }));
+    return terminal.err(trashNote(trash, named ?? ''));
   },
 };

@@ -87,6 +87,11 @@ import { zonesOpenCommand } from '../commands/zones-open.ts';
 import type { CommandGroups } from './help.ts';
 import { protectCommand } from '../commands/protect.ts';
 import { volumesCommand } from '../commands/volumes-list.ts';
+import {
+  volumesPurgeCommand,
+  volumesTrashCommand,
+  volumesUndeleteCommand,
+} from '../commands/volumes-trash.ts';
 import { volumesMoveCommand } from '../commands/volumes-move.ts';
 import { zonesLostCommand } from '../commands/zones-lost.ts';
 
@@ -125,6 +130,9 @@ export const commandGroups: CommandGroups = [
       volumesMoveCommand,
       volumesImportCommand,
       volumesExportCommand,
+      volumesTrashCommand,
+      volumesUndeleteCommand,
+      volumesPurgeCommand,
       networkCommand,
       networkSetCommand,
       ingressCommand,

@@ -1,9 +1,11 @@
 // A simulated snapshot store. The content of a tree is a list of numbered writes. It outlives the peers that use it.
 
-import { reservedBytes } from '../../actors/objects/storage/geo-volumes.ts';
-import type { SnapshotStore } from '../../actors/objects/storage/snapshot-store.ts';
+import { contentOf, leadingSnapshot, termOf } from '../../actors/objects/storage/geo-protocol.ts';
+import { GEO_PROVISIONER, reservedBytes } from '../../actors/objects/storage/geo-volumes.ts';
+import type { SnapshotStore, StoredVolume } from '../../actors/objects/storage/snapshot-store.ts';
 import { asSkeinError, failed, ok, SkeinError, unwrap, wait } from '../../runtime/index.ts';
 import type { Clock, ErrorCode, Result } from '../../runtime/index.ts';
+import { createSimulatedTrash, type SimulatedTrash } from './simulated-trash.ts';
 
 export interface SimulatedWrite {
   /** The space that the write takes until no tree or snapshot contains it. Default: 4,096. */
@@ -22,7 +24,9 @@ export interface SimulatedSnapshotHost {
   /** The writes in the tree at a `livePath`, or in a directory of `copyLive`. */
   readonly read: (path: string) => readonly number[] | undefined;
   readonly readSnapshot: (id: string, name: string) => readonly number[] | undefined;
+  /** The live volumes, without those in the trash. */
   readonly volumes: () => readonly string[];
+  readonly trash: Pick<SimulatedTrash<unknown>, 'entries' | 'disk'>;
   /** Discards the writes that were not synced. */
   readonly cutPower: () => void;
   /** For checkers: each volume's last `livePath`, the content of each sent snapshot, and the writes of `copyLive`. */
@@ -83,6 +87,16 @@ const freeBytes = ({ sizeBytes, trees, snapshots }: Volume): number =>
   sizeBytes -
   bytesOf(new Set([...trees.values(), ...snapshots.values()].flatMap(({ writes }) => writes)));
 
+const isEmpty = (volume: Volume): boolean =>
+  volume.snapshots.size === 0 && freeBytes(volume) === volume.sizeBytes;
+
+const inspect = (volume: Volume): StoredVolume => ({
+  terms: [...volume.trees.keys()].sort((a, b) => a - b),
+  snapshots: [...volume.snapshots.keys()].sort(),
+  sizeBytes: volume.sizeBytes,
+  freeBytes: freeBytes(volume),
+});
+
 const treeOf = ({ trees }: Volume, term: number): Tree =>
   trees.get(term) ?? refuse('not-found', `the volume has no tree live-${term}`);
 
@@ -115,6 +129,7 @@ const livePath = (id: string, term: number): string => `/simulated/geo/${id}/liv
 /** `machine` must be unique among the machines that exchange snapshots. */
 export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotHost {
   const volumes = new Map<string, Volume>();
+  const trash = createSimulatedTrash<Volume>(GEO_PROVISIONER, '/simulated/geo', 'b');
   const copies = new Map<string, readonly Write[]>();
   const faults: SimulatedSnapshotHost['faults'] = {
     unsupported: undefined,
@@ -161,16 +176,28 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
           volume.sizeBytes = Math.max(volume.sizeBytes, reservedBytes(claimBytes));
           volumes.set(id, volume);
         }),
-      inspect: (id) =>
-        use(id, (volume) => ({
-          terms: [...volume.trees.keys()].sort((a, b) => a - b),
-          snapshots: [...volume.snapshots.keys()].sort(),
-          sizeBytes: volume.sizeBytes,
-          freeBytes: freeBytes(volume),
-        })),
-      isEmpty: (id) =>
-        use(id, (one) => one.snapshots.size === 0 && freeBytes(one) === one.sizeBytes),
-      remove: (id) => later(() => void volumes.delete(id)),
+      inspect: (id) => use(id, inspect),
+      isEmpty: (id) => use(id, isEmpty),
+      remove: (id) =>
+        later(() => {
+          const volume = volumes.get(id);
+          volumes.delete(id);
+          if (volume === undefined || isEmpty(volume)) trash.put(id, undefined);
+          else trash.put(id, volume, contentOf(inspect(volume)));
+        }),
+      undelete: (entry, id) =>
+        later(() => {
+          const volume = trash.take(entry, id);
+          if (volume === undefined) return;
+          const source = leadingSnapshot(inspect(volume));
+          if (source !== undefined) {
+            const { writes } = snapshotOf(volume, source);
+            volume.trees.set(termOf(source), { writes, synced: writes });
+          }
+          volume.snapshots.clear();
+          volumes.set(id, volume);
+        }),
+      trash: trash.port,
       unmountAll: () => Promise.resolve(ok(undefined)),
       createLive: (id, term, from) =>
         use(id, (volume) => {
@@ -238,6 +265,7 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
 
   return {
     store,
+    trash,
     history,
     faults,
     write: (path, value, { bytes = 4_096, isSynced = true, replaces = false } = {}) => {

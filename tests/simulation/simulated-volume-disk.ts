@@ -1,15 +1,18 @@
 // A simulated volume disk that only records which volumes exist. It outlives the peers that use it.
 
 import type { VolumeDisk } from '../../actors/node/containers/volumes/volume-disk.ts';
-import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
+import { LOCAL_PROVISIONER } from '../../actors/objects/storage/volume-claims.ts';
+import { asSkeinError, failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
+import { createSimulatedTrash, type SimulatedTrash } from './simulated-trash.ts';
 
 export interface SimulatedVolumeHost {
   /** The disk for one run of a peer. */
   readonly disk: () => VolumeDisk;
   /** Uids of pods that something is left of. */
   readonly pods: () => readonly string[];
-  /** Names of the claims' directories. */
+  /** Names of the claims' directories, without those in the trash. */
   readonly claims: () => readonly string[];
+  readonly trash: SimulatedTrash<true>;
 }
 
 const CLAIM_BYTES = 10 * 2 ** 30;
@@ -25,7 +28,9 @@ export function createSimulatedVolumeHost(): SimulatedVolumeHost {
     return Promise.resolve(ok(at('pods', podUid, volume)));
   };
   const done = (): Promise<Result<void>> => Promise.resolve(ok(undefined));
+  const trash = createSimulatedTrash<true>(LOCAL_PROVISIONER, at('claims'), 'a');
   return {
+    trash,
     pods: () => [...pods],
     claims: () => [...claims],
     disk: () => ({
@@ -54,10 +59,19 @@ export function createSimulatedVolumeHost(): SimulatedVolumeHost {
         return Promise.resolve(ok(at('claims', name)));
       },
       removeClaim: (name) => {
-        used.delete(name);
+        trash.put(name, used.delete(name) || undefined);
         claims.delete(name);
         return done();
       },
+      undeleteClaim: (id, name) => {
+        try {
+          if (trash.take(id, name)) [claims, used].forEach((names) => names.add(name));
+          return done();
+        } catch (error) {
+          return Promise.resolve(failed(asSkeinError(error)));
+        }
+      },
+      trash: trash.port,
       removeEmptyClaims: (wanted) => {
         for (const name of claims) if (!wanted.has(name) && !used.has(name)) claims.delete(name);
         return done();

@@ -28,13 +28,16 @@ const HEALTH = /^\/(healthz|livez|readyz)(\/|$)/;
 
 /**
  * These resources give access to the cluster's keys, decide who is who, or write a machine's files as root, even through
- * links that a pod has created, and so grant every other right. Only administrators, who have all rights already, may
- * use them, whatever roles say.
+ * links that a pod has created, and so grant every other right. Those of the trash hand out or erase the data of any
+ * namespace. Only administrators, who have all rights already, may use them, whatever roles say.
  */
 const KEYS_TO_ALL: ReadonlySet<string> = new Set([
   'backups',
   'backupschedules',
   'volumedata',
+  'deletedvolumes',
+  'volumeundeletions',
+  'trashsettings',
   'authenticationconfigurations',
 ]);
 

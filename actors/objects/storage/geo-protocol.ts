@@ -4,6 +4,8 @@ import { z } from 'zod';
 import type { Mesh } from '../../../mesh/index.ts';
 import { formatAddress, question } from '../../../runtime/index.ts';
 import type { ActorRef, ActorSystem, Protocol } from '../../../runtime/index.ts';
+import type { StoredVolume } from './snapshot-store.ts';
+import type { VolumeContent } from './volume-trash.ts';
 
 /** The mesh protocol of the peer that has a volume. Other zones reach it through the federation service `data`. */
 export const PULL_PROTOCOL = 'geo-pull';
@@ -20,6 +22,20 @@ export const isReplicationSnapshot = (snapshot: string): boolean => SNAPSHOT_NAM
 export const termOf = (snapshot: string): number => Number(SNAPSHOT_NAME.exec(snapshot)?.[1] ?? 0);
 export const takenMsOf = (snapshot: string): number =>
   Number(SNAPSHOT_NAME.exec(snapshot)?.[2] ?? 0);
+
+/** The snapshot that is newer than every tree, as on a standby; undefined if a tree has the newest data. */
+export function leadingSnapshot({ terms, snapshots }: StoredVolume): string | undefined {
+  const newest = snapshots.findLast(isReplicationSnapshot);
+  return newest !== undefined && termOf(newest) > (terms.at(-1) ?? -1) ? newest : undefined;
+}
+
+/** How new a volume's data is, for its record in the trash. */
+export function contentOf(stored: StoredVolume): VolumeContent {
+  const snapshot = leadingSnapshot(stored);
+  return snapshot === undefined
+    ? { term: stored.terms.at(-1) }
+    : { term: termOf(snapshot), snapshotMs: takenMsOf(snapshot) };
+}
 
 export const pullRequest = z.object({
   namespace: name,

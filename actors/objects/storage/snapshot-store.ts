@@ -5,6 +5,7 @@
 //   └─ snapshots          read-only and complete, by name
 
 import type { Result } from '../../../runtime/index.ts';
+import type { VolumeTrash } from './volume-trash.ts';
 
 export interface StoredVolume {
   /** The terms that have a writable tree, in ascending order. None on a standby. */
@@ -29,7 +30,11 @@ export interface SnapshotStore {
   readonly inspect: (id: string) => Promise<Result<StoredVolume>>;
   /** Whether the volume has no snapshot, and no file in any tree. */
   readonly isEmpty: (id: string) => Promise<Result<boolean>>;
+  /** Moves the volume into the trash, unless it is empty. */
   readonly remove: (id: string) => Promise<Result<void>>;
+  /** Makes an entry of the trash a volume, with its newest data in a writable tree, and without snapshots. */
+  readonly undelete: (entry: string, id: string) => Promise<Result<void>>;
+  readonly trash: VolumeTrash;
   /** Ends all transfers and frees mounts and loop devices. The data stays. */
   readonly unmountAll: () => Promise<Result<void>>;
 

@@ -8,6 +8,7 @@ import { geoBackend } from '../../node/storage/geo/geo-backend.ts';
 import { spaceGuard } from '../../node/storage/geo/space-guard.ts';
 import { geoCapability } from '../../node/storage/geo/geo-capability.ts';
 import { volumeReplicasRule } from '../../objects/storage/replica-decisions.ts';
+import { trashSettingsRule } from '../../objects/storage/trash-settings.ts';
 import { bootstrapRule } from '../../zone/duties/bootstrap-controller.ts';
 import { storageClassBootstrap } from '../../zone/storage/class-bootstrap.ts';
 import { geoClassBootstrap } from '../../zone/storage/geo-class-bootstrap.ts';
@@ -23,6 +24,7 @@ import { supervision } from '../supervision.ts';
 import { openGeoVolumes, replicateGeoVolumes } from './geo-volumes.ts';
 import { openAttachedVolumes } from './volume-attachers.ts';
 import { openVolumeReplicas } from './volume-replicas.ts';
+import { startVolumeTrash } from './volume-trash.ts';
 
 export const storageFeature: Feature = {
   duties: ({ parts }) => storageDuties(parts.store, parts.objects),
@@ -32,6 +34,7 @@ export const storageFeature: Feature = {
     bootstrapRule(geoClassBootstrap),
     volumeReplicasRule(view),
     snapshotRule,
+    trashSettingsRule,
   ],
   start: (peer) => {
     const {
@@ -40,8 +43,13 @@ export const storageFeature: Feature = {
       parts: { system, store, objects },
       node,
     } = peer;
-    const prepareStop = replicateGeoVolumes(peer);
-    if (node === undefined) return { prepareStop };
+    const stopReplication = replicateGeoVolumes(peer);
+    const { resources, stopServing } = startVolumeTrash(peer);
+    const prepareStop = (): void => {
+      stopReplication();
+      stopServing();
+    };
+    if (node === undefined) return { resources, prepareStop };
     const { disk, volumes } = node;
     const provisioning = { nodeName, objects, store, volumes };
     spawnQueue(
@@ -62,6 +70,7 @@ export const storageFeature: Feature = {
       );
     }
     return {
+      resources,
       prepareStop,
       stop: async ({ endPods }) => {
         if (endPods) await snapshots?.unmountAll();

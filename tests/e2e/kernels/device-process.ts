@@ -15,7 +15,7 @@ const devices = createDrbdDevices({
   address: () => address,
 });
 
-type Call = Exclude<keyof ReplicaDevices, 'address'> | 'run';
+type Call = Exclude<keyof ReplicaDevices, 'address' | 'trash'> | 'run';
 
 const calls: Readonly<Record<Call, (...words: never[]) => Promise<unknown>>> = {
   ...devices,

@@ -1,6 +1,7 @@
 // The port to the disk that holds volumes: turns volume plans into directories, files and mounts.
 
 import type { Result } from '../../../../runtime/index.ts';
+import type { VolumeTrash } from '../../../objects/storage/volume-trash.ts';
 import type { ClaimPlan } from './claim-plan.ts';
 import type { EmptyPlan } from './empty-plan.ts';
 import type { HostPathType } from './host-path-type.ts';
@@ -93,8 +94,11 @@ export interface VolumeDisk {
   readonly remove: (podUid: string) => Promise<Result<void>>;
   /** Creates the directory for a claim's volume, and returns its path. */
   readonly makeClaim: (volume: string) => Promise<Result<string>>;
-  /** Removes only directories that `makeClaim` has created. */
+  /** Moves a directory of `makeClaim` into the trash, unless it is empty. */
   readonly removeClaim: (volume: string) => Promise<Result<void>>;
+  /** Makes an entry of the trash the directory of a volume. Errors: not-found, conflict. */
+  readonly undeleteClaim: (id: string, volume: string) => Promise<Result<void>>;
+  readonly trash: VolumeTrash;
   /** Removes empty directories except those in `wanted`. */
   readonly removeEmptyClaims: (wanted: ReadonlySet<string>) => Promise<Result<void>>;
   /** The total space for claims on this machine. */

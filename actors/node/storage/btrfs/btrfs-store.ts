@@ -4,24 +4,29 @@
 //     live-TERM             writable subvolumes
 //     snapshots/NAME        read-only subvolumes
 //     staging/N/            subvolumes that are not complete yet; emptied at the first use after a start of the peer
+//   FILES/.trash            the files of removed volumes
 
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, readdir, rename, rmdir, stat, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { createTurns, failed, ok, SkeinError, unwrap } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
-import { reservedBytes } from '../../../objects/storage/geo-volumes.ts';
+import { contentOf, leadingSnapshot, termOf } from '../../../objects/storage/geo-protocol.ts';
+import { GEO_PROVISIONER, reservedBytes } from '../../../objects/storage/geo-volumes.ts';
 import type { SnapshotStore, StoredVolume } from '../../../objects/storage/snapshot-store.ts';
 import {
   makeTraversableDirectory,
   TRAVERSE_MODE,
 } from '../../containers/volumes/disk/pod-directories.ts';
 import { runSystemTool } from '../../containers/volumes/disk/system-tool.ts';
+import { createTrashDirectory } from '../../containers/volumes/disk/trash-directory.ts';
+import type { TrashDirectory } from '../../containers/volumes/disk/trash-directory.ts';
 import { run, showSubvolume, startTransfer, whyNoBtrfs, type Transfer } from './btrfs-program.ts';
 import {
   createLoopFile,
   growLoopFile,
   isMounted,
+  missingBytes,
   mountLoopFile,
   removeLoopFile,
   unmountLoopFile,
@@ -229,10 +234,43 @@ async function receive(
   return written.ok ? published : written;
 }
 
+/** A volume that cannot be mounted goes into the trash too, since it may still be repaired. */
+async function remove(table: VolumeTable, trash: TrashDirectory, id: string): Promise<void> {
+  const file = table.fileOf(id);
+  const mount = table.mountOf(id);
+  await table.stopTransfers(mount);
+  const found = await attempt(async () => {
+    await table.open(id);
+    return (await isEmpty(mount)) ? undefined : contentOf(await inspect(file, mount));
+  });
+  await unmountLoopFile(mount);
+  const content = found.ok ? found.value : {};
+  if (content !== undefined) await trash.put(id, file, content);
+  await removeLoopFile(file, mount);
+  await trash.forget(id);
+}
+
+/** Runs while the file is still in the trash, so that the volume appears complete. No standby has its snapshots. */
+async function prepareUndeleted(file: string, mount: string): Promise<void> {
+  await mountLoopFile(file, mount);
+  try {
+    const stored = await inspect(file, mount);
+    const source = leadingSnapshot(stored);
+    if (source !== undefined)
+      await snapshot(snapshotIn(mount, source), liveIn(mount, termOf(source)));
+    else if (stored.terms.length === 0)
+      throw new SkeinError('corrupt', 'the copy has neither files nor a complete snapshot');
+    for (const name of stored.snapshots) await removeSubvolume(mount, snapshotIn(mount, name));
+  } finally {
+    await unmountLoopFile(mount);
+  }
+}
+
 export function createBtrfsStore(options: BtrfsStoreOptions): SnapshotStore {
   const { files, mounts } = options;
   const table = createVolumeTable(options);
   const { fileOf, mountOf, use } = table;
+  const trash = createTrashDirectory(files, GEO_PROVISIONER);
   return {
     whyUnsupported: whyNoBtrfs,
     list: () =>
@@ -246,16 +284,18 @@ export function createBtrfsStore(options: BtrfsStoreOptions): SnapshotStore {
         const file = fileOf(id);
         const bytes = reservedBytes(claimBytes);
         await makeTraversableDirectory(files);
+        await trash.makeSpace(await missingBytes(file, bytes));
         if (!existsSync(file)) await createLoopFile(file, bytes);
         await growLoopFile(file, await table.open(id), bytes);
       }),
     inspect: (id) => use(id, (mount) => inspect(fileOf(id), mount)),
     isEmpty: (id) => use(id, isEmpty),
-    remove: (id) =>
-      table.inTurn(id, async () => {
-        await table.stopTransfers(mountOf(id));
-        await removeLoopFile(fileOf(id), mountOf(id));
-      }),
+    remove: (id) => table.inTurn(id, () => remove(table, trash, id)),
+    undelete: (entry, id) =>
+      table.inTurn(id, () =>
+        trash.take(entry, id, fileOf(id), (file) => prepareUndeleted(file, mountOf(id))),
+      ),
+    trash: trash.port,
     unmountAll: () =>
       attempt(async () => {
         for (const id of existsSync(mounts) ? await readdir(mounts) : []) {

@@ -25,15 +25,20 @@ async function syncPath(path: string): Promise<void> {
 
 /** Checks the free space first, because a failing `fallocate` fills the host's disk for a moment. */
 async function allocate(file: string, bytes: number): Promise<void> {
-  const { blocks } = await stat(file);
   const { bavail, bsize } = await statfs(file);
-  const missingMib = (bytes - blocks * 512) / MIB;
+  const missingMib = (await missingBytes(file, bytes)) / MIB;
   const freeMib = (bavail * bsize) / MIB;
   if (missingMib > freeMib) {
     const why = `the volume needs ${Math.ceil(missingMib)} MiB more in ${dirname(file)}, where ${Math.floor(freeMib)} MiB are free: free some space there`;
     throw new SkeinError('unavailable', why);
   }
   await run('fallocate', '--length', String(bytes), file);
+}
+
+/** How much more of the disk the file takes once it has this size. */
+export async function missingBytes(file: string, bytes: number): Promise<number> {
+  const { blocks = 0 } = (await stat(file).catch(() => undefined)) ?? {};
+  return bytes - blocks * 512;
 }
 
 /** The file appears only once it is formatted. Each file system gets a random UUID. */
@@ -92,7 +97,7 @@ export async function unmountLoopFile(mount: string): Promise<void> {
   await rmdir(mount).catch(() => undefined);
 }
 
-/** Idempotent. */
+/** Erases the file. Idempotent. */
 export async function removeLoopFile(file: string, mount: string): Promise<void> {
   await unmountLoopFile(mount);
   await rm(`${file}.part`, { force: true });

@@ -55,6 +55,10 @@ export function fileBytes(sizeBytes: number): number {
   return Math.ceil((sizeBytes + metadataBytes) / mebibyte) * mebibyte;
 }
 
+/** A size for which `fileBytes` gives a file of this size, and that is at most a few bytes above the least one. */
+export const leastSizeBytes = (bytesOfFile: number): number =>
+  Math.ceil(((bytesOfFile - 2 * 2 ** 20) * 32_768) / 32_769) + 1;
+
 export const portOf = ({ number }: Numbered): number => FIRST_REPLICATION_PORT + number;
 
 export const endpoint = (address: string, replica: Numbered): string =>

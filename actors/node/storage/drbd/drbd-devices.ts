@@ -8,7 +8,12 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
-import { replicatedPath } from '../../../objects/storage/replicated-volumes.ts';
+import {
+  REPLICATED_PROVISIONER,
+  replicatedPath,
+} from '../../../objects/storage/replicated-volumes.ts';
+import { idOfTrashSource } from '../../../objects/storage/volume-trash.ts';
+import { createTrashDirectory } from '../../containers/volumes/disk/trash-directory.ts';
 import type {
   ReplicaDevices,
   LocalReplica,
@@ -28,6 +33,7 @@ import {
   resizeFile,
   run,
   preallocate,
+  type ReplicaFile,
 } from './replica-files.ts';
 import { parseDevices } from './device.ts';
 import { DRBDSETUP_PATHS, missingForDrbd, STATE } from './drbd-requirements.ts';
@@ -38,6 +44,7 @@ import {
   FENCE_PROGRAM,
   fileBytes,
   GROWING,
+  leastSizeBytes,
   minorOf,
   numberOf,
   connectionIn,
@@ -55,6 +62,9 @@ const UNKNOWN_RESOURCE = '(158)';
 const FORMAT_TIMEOUT_MS = 50_000;
 const CONNECT_TIMEOUT_MS = 12_000;
 
+/** In place of the id of a replica whose file is not complete yet. */
+const BEGUN = 'begun';
+
 const NOTHING: Promise<Result<unknown>> = Promise.resolve(ok(undefined));
 
 export interface DrbdOptions {
@@ -67,6 +77,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
   const helper = join(directory, 'fence-peer');
   /** The connection of each device, as far as this run has read or set it. */
   const connections = new Map<number, ConnectionEnds>();
+  const trash = createTrashDirectory(directory, REPLICATED_PROVISIONER);
   let isClaimed = false;
 
   const setup = (...args: readonly string[]): Promise<Result<string>> =>
@@ -76,8 +87,8 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
   /** The file that records a replica's size before it began to grow. */
   const growing = (replica: LocalReplica): string =>
     join(directory, `${resourceOf(replica)}${GROWING}`);
-  const filesOf = ({ volume }: LocalReplica): readonly string[] =>
-    listReplicaFiles(directory).flatMap((one) => (one.volume === volume ? [one.path] : []));
+  const filesOf = ({ volume }: LocalReplica): readonly ReplicaFile[] =>
+    listReplicaFiles(directory).filter((file) => file.volume === volume);
 
   const down = async (replica: LocalReplica): Promise<Result<unknown>> => {
     connections.delete(replica.number);
@@ -153,6 +164,14 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     );
   };
 
+  const discard = async ({ id, volume, path }: ReplicaFile): Promise<Result<unknown>> => {
+    if (id === BEGUN) return removeFile(path);
+    const freed = await freeLoops(path);
+    if (freed.ok)
+      await trash.put(volume, path, { leastBytes: leastSizeBytes(statSync(path).size) });
+    return freed;
+  };
+
   const remove = (replica: LocalReplica): Promise<Result<unknown>> => {
     const files = listReplicaFiles(directory).filter(({ number }) => number === replica.number);
     // If this machine was down for long, the device number may now belong to a newer volume.
@@ -160,16 +179,17 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     return inOrder(
       () => unmount(replica),
       () => (isOurs ? down(replica) : NOTHING),
-      ...filesOf(replica).map((file) => () => removeFile(file)),
+      ...filesOf(replica).map((file) => () => discard(file)),
       async () => ok(await rm(growing(replica), { force: true })),
     );
   };
 
   const make = async (replica: LocalReplica, id: string): Promise<Result<unknown>> => {
     // If this step is interrupted, the next reconcile finds the file as an unwanted replica.
-    const begun = fileOf(replica, 'begun');
+    const begun = fileOf(replica, BEGUN);
     const made = await inOrder(
       () => remove(replica),
+      async () => ok(await trash.makeSpace(fileBytes(replica.sizeBytes))),
       () => preallocate(begun, fileBytes(replica.sizeBytes)),
       async () => {
         const loop = await loopOf(begun);
@@ -191,11 +211,14 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     id: string,
     from: string,
   ): Promise<Result<unknown>> => {
+    const entry = idOfTrashSource(from);
+    if (entry !== undefined)
+      return ok(await trash.take(entry, replica.volume, fileOf(replica, id)));
     const [source] = listReplicaFiles(directory).filter(({ volume }) => volume === from);
     if (source === undefined) {
       return failed(new SkeinError('not-found', `this machine has no replica of volume ${from}`));
     }
-    const begun = fileOf(replica, 'begun');
+    const begun = fileOf(replica, BEGUN);
     const done = await inOrder(
       () => remove(replica),
       // The clone must include writes that are still in the page cache.
@@ -215,6 +238,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     sizeBytes: number,
   ): Promise<Result<unknown>> => {
     const file = fileOf(replica, id);
+    await trash.makeSpace(fileBytes(sizeBytes) - statSync(file).size);
     const before = growing(replica);
     // If an earlier attempt recorded a size, keep that one.
     if (!existsSync(before)) await writeFile(before, String(statSync(file).size), { flush: true });
@@ -267,7 +291,10 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     const mount = mountOf(replica.volume);
     switch (step.type) {
       case 'remove':
-        return remove(replica);
+        return inOrder(
+          () => remove(replica),
+          async () => ok(await trash.forget(replica.volume)),
+        );
       case 'make':
         return make(replica, step.id);
       case 'attach':
@@ -338,6 +365,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
   return {
     address,
     missing,
+    trash: trash.port,
     canClone: async () => {
       const [from, to] = ['.clone-from', '.clone-to'].map((name) => join(directory, name));
       try {

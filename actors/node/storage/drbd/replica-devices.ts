@@ -1,6 +1,7 @@
 // The port for the devices that hold volume replicas on this machine.
 
 import type { Result } from '../../../../runtime/index.ts';
+import type { VolumeTrash } from '../../../objects/storage/volume-trash.ts';
 import type { ReplicaStep } from './replica-steps.ts';
 import type { Device } from './device.ts';
 
@@ -42,4 +43,6 @@ export interface ReplicaDevices {
   readonly inspect: () => Promise<Result<MachineReplicas>>;
   /** Ends within a minute even if devices hang. Idempotent. Errors: too-large if the disk has no free space. */
   readonly act: (replica: LocalReplica, step: DeviceStep) => Promise<Result<void>>;
+  /** Has the replicas that a step has removed or replaced. */
+  readonly trash: VolumeTrash;
 }

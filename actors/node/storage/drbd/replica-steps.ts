@@ -53,11 +53,11 @@ export type ReplicaStep =
   | { readonly type: 'rest'; readonly why?: string }
   /** Proposes a decision to the Raft log. */
   | { readonly type: 'decide'; readonly decision: ReplicaDecision }
-  /** Removes the volume's device and files from this machine. */
+  /** Removes the volume's device from this machine, and moves its file into the trash. */
   | { readonly type: 'remove' }
   /** Creates an empty replica, replacing any existing replica of the volume on this machine. */
   | { readonly type: 'make'; readonly id: string }
-  /** Creates a replica as a clone of another volume's local replica. */
+  /** Creates a replica as a clone of another volume's local replica, or from an entry of the trash. */
   | { readonly type: 'clone'; readonly id: string; readonly from: string }
   /** Enlarges the replica, then the file system. */
   | { readonly type: 'enlarge'; readonly id: string; readonly sizeBytes: number }

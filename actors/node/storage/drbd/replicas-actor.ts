@@ -34,7 +34,7 @@ export interface ReplicasArgs {
   readonly node: string;
   readonly store: Pick<Store, 'view' | 'watch' | 'transact' | 'barrier'>;
   readonly objects: Objects;
-  readonly devices: ReplicaDevices;
+  readonly devices: Omit<ReplicaDevices, 'trash'>;
 }
 
 interface Seen {

@@ -27,6 +27,8 @@ export const geoBackend = (snapshots: SnapshotStore): VolumeBackend => ({
     return ok(geoVolume({ id, node, storage, className, accessModes, reclaimPolicy, claimRef }));
   },
   reserve: snapshots.create,
+  undelete: snapshots.undelete,
+  describe: snapshots.trash.describe,
   remove: async (id, keepsData) => {
     if (!keepsData) return snapshots.remove(id);
     const stored = await snapshots.inspect(id);

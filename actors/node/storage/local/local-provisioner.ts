@@ -17,6 +17,8 @@ import {
   storageBytes,
   withoutDirectory,
 } from '../../../objects/storage/volume-claims.ts';
+import { undeletedFrom } from '../../../objects/storage/volume-trash.ts';
+import { originOf } from '../trash/volume-origin.ts';
 import {
   provisionedVolume,
   reclaimPolicyOf,
@@ -30,7 +32,7 @@ import type { VolumeBackend } from './volume-backend.ts';
 export interface LocalProvisionerArgs {
   readonly nodeName: string;
   readonly objects: Objects;
-  readonly store: Pick<Store, 'barrier'>;
+  readonly store: Pick<Store, 'view' | 'barrier'>;
   readonly backend: VolumeBackend;
   readonly volumes: Pick<NodeVolumes, 'isClaimUsed'>;
 }
@@ -76,12 +78,12 @@ export function localProvisioner(args: LocalProvisionerArgs): QueueDefinition {
   };
 }
 
-/** When a claim is deleted, its volume may be released. */
+/** When a claim is deleted, its volume may be released. Any other change of the claim changes the volume's origin. */
 function keysOf({ kind, key, object, previous }: ObjectChange): readonly Key[] {
-  if (object !== undefined) return [keyOf(kind, key.namespace, key.name)];
-  if (kind !== 'PersistentVolumeClaim' || previous === undefined) return [];
-  const { volumeName } = (previous as Stored<'PersistentVolumeClaim'>).spec ?? {};
-  return [keyOf('PersistentVolume', '', volumeName || localVolumeName(previous))];
+  const own = object === undefined ? [] : [keyOf(kind, key.namespace, key.name)];
+  const claim = (object ?? previous) as Stored<'PersistentVolumeClaim'> | undefined;
+  if (kind !== 'PersistentVolumeClaim' || claim === undefined) return own;
+  return [...own, keyOf('PersistentVolume', '', claim.spec?.volumeName || localVolumeName(claim))];
 }
 
 function stepFor({ objects, nodeName, backend }: State, key: Key): LocalStep | undefined {
@@ -103,12 +105,41 @@ async function reconcile(state: State, key: Key, stamp: Moment): Promise<Result<
     state.reserved.delete(step.name);
     return state.backend.remove(step.name, true);
   }
-  if (step.type === 'reserve') {
-    const bytes = storageBytes(step.volume.spec?.capacity);
-    const isDone = state.backend.reserve === undefined || state.reserved.get(step.name) === bytes;
-    return isDone ? ok(undefined) : reserve(state, step, stamp);
-  }
+  if (step.type === 'reserve') return maintain(state, step, stamp);
   return step.type === 'make' ? make(state, step, stamp) : remove(state, step, stamp);
+}
+
+function describe(
+  { backend, objects, store }: State,
+  volume: Stored<'PersistentVolume'>,
+): Promise<Result<void>> {
+  const origin = originOf(objects.view, store.view, volume);
+  return origin ? backend.describe(volume.metadata.name, origin) : Promise.resolve(ok(undefined));
+}
+
+/** Gives an undeleted volume its data, reserves the volume's space, and keeps its origin up to date. */
+async function maintain(
+  state: State,
+  step: Extract<LocalStep, { type: 'reserve' }>,
+  stamp: Moment,
+): Promise<Result<unknown>> {
+  const { backend, reserved, nodeName } = state;
+  const { volume, name } = step;
+  const source = undeletedFrom(volume);
+  if (source?.node === nodeName) {
+    const undeleted = await backend.undelete(source.id, name);
+    // The entry is erased once the undeletion is complete.
+    if (!undeleted.ok && undeleted.error.code !== 'not-found') {
+      const message = `failed to undelete volume ${name} on node ${nodeName}: ${undeleted.error.message}`;
+      await warn(state, volume, { reason: 'UndeleteFailed', message }, stamp);
+      return undeleted;
+    }
+  }
+  const isReserved =
+    backend.reserve === undefined || reserved.get(name) === storageBytes(volume.spec?.capacity);
+  const done = isReserved ? ok(undefined) : await reserve(state, step, stamp);
+  const described = await describe(state, volume);
+  return done.ok ? described : done;
 }
 
 interface Moment {
@@ -136,21 +167,31 @@ async function reserve(
   { volume, name }: Extract<LocalStep, { type: 'reserve' }>,
   stamp: Moment,
 ): Promise<Result<unknown>> {
-  const { backend, objects, nodeName } = state;
+  const { backend, nodeName } = state;
   const bytes = storageBytes(volume.spec?.capacity);
   const done = await backend.reserve!(name, bytes);
   if (done.ok) {
     state.reserved.set(name, bytes);
     return done;
   }
-  const { namespace = '', name: claimName = '' } = volume.spec?.claimRef ?? {};
-  const claim = objects.view.get('PersistentVolumeClaim', namespace, claimName);
-  const kind = claim === undefined ? 'PersistentVolume' : 'PersistentVolumeClaim';
   const message = `failed to reserve the space of volume ${name} on node ${nodeName}: ${done.error.message}`;
-  const warning = { type: 'Warning', reason: 'VolumeReserveFailed', message } as const;
-  const writes = eventWrites(state, { kind, regarding: claim ?? volume, ...warning }, stamp);
-  if (writes.length > 0) await objects.write(writes);
+  await warn(state, volume, { reason: 'VolumeReserveFailed', message }, stamp);
   return done;
+}
+
+/** Writes an Event about the volume's claim, or else about the volume. */
+async function warn(
+  state: State,
+  volume: Stored<'PersistentVolume'>,
+  warning: Pick<Occurrence, 'reason' | 'message'>,
+  stamp: Moment,
+): Promise<void> {
+  const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
+  const claim = state.objects.view.get('PersistentVolumeClaim', namespace, name);
+  const kind = claim === undefined ? 'PersistentVolume' : 'PersistentVolumeClaim';
+  const regarding = claim ?? volume;
+  const writes = eventWrites(state, { kind, regarding, type: 'Warning', ...warning }, stamp);
+  if (writes.length > 0) await state.objects.write(writes);
 }
 
 async function make(
@@ -188,15 +229,18 @@ async function make(
 }
 
 async function remove(
-  { backend, objects, volumes, reserved }: State,
+  state: State,
   { volume, name, keepsData }: Extract<LocalStep, { type: 'remove' }>,
   { nowMs }: Moment,
 ): Promise<Result<unknown>> {
+  const { backend, objects, volumes, reserved } = state;
   const { namespace = '', name: claim = '' } = volume.spec?.claimRef ?? {};
   if (!keepsData && (await volumes.isClaimUsed(namespace, claim))) {
     return failed(new SkeinError('conflict', `a pod of this node may still use volume ${name}`));
   }
   reserved.delete(name);
+  // The claim may have been deleted before this peer started. A full disk must not prevent the removal.
+  await describe(state, volume);
   const removed = await backend.remove(name, keepsData);
   if (!removed.ok) return removed;
   return objects.write([withoutDirectory(volume, nowMs)]);

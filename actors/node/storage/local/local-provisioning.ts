@@ -1,7 +1,7 @@
 // Decides which local volumes this node has to create, and which it may remove. Pure; local-provisioner.ts does it.
 //
 //   claim selects this node ---> directory created ---> PersistentVolume written ---> the binder binds both
-//   claim deleted and unused ---> directory removed ---> PersistentVolume removed      (Delete; Retain keeps both)
+//   claim deleted and unused ---> directory to the trash ---> PersistentVolume removed   (Delete; Retain keeps both)
 
 import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
 import { finalizersOf, isEnding } from '../../../objects/finalizers.ts';

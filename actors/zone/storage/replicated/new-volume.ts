@@ -1,6 +1,6 @@
 // Provisions the volume for a claim of the class `replicated`: on two machines, one of which runs the first pod. Pure.
 
-import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -25,6 +25,7 @@ import {
   VOLUME_PROTECTION,
   volumeStatus,
 } from '../../../objects/storage/volume-claims.ts';
+import { trashSource } from '../../../objects/storage/volume-trash.ts';
 import { NO_PLAN, type Moment, type Plan } from '../../duties/controller.ts';
 import { replicaCandidates, freeStorage, obstacle, suitabilityFor } from './replica-placement.ts';
 import { initialData, type InitialData } from './data-source.ts';
@@ -62,9 +63,10 @@ export function provide(
   const also = newRecord(view, records, { name, sizeBytes, nodes: chosen, data }, random);
   if (typeof also === 'string') return refuse(claim, also);
   const policy = view.get('StorageClass', '', storageClassOf(claim))?.reclaimPolicy ?? 'Delete';
+  const current = data === undefined ? chosen : [chosen[0]];
   const prepared = prepareCreate(
     'PersistentVolume',
-    volumeFor(claim, chosen, policy, data === undefined ? chosen : [chosen[0]]),
+    replicatedVolume(name, claim, { nodes: chosen, current, reclaimPolicy: policy }),
     {
       nowMs,
       uid: randomUuid(random),
@@ -85,6 +87,28 @@ export function provide(
       },
     ],
   };
+}
+
+/** Creates the record of an undeleted volume, whose first replica is the file in the trash of `node`. */
+export function provideUndeleted(
+  view: ObjectView,
+  records: StoreView,
+  about: Stored<'PersistentVolume'>,
+  { node, id }: { readonly node: string; readonly id: string },
+  { random }: Moment,
+): Plan {
+  const { name } = about.metadata;
+  const sizeBytes = storageBytes(about.spec?.capacity);
+  const { nodes, others } = replicaCandidates(view, records, sizeBytes, node);
+  const data = { volume: trashSource(id), sizeBytes, nodes: [node] };
+  const also =
+    nodes[0] === undefined
+      ? `the volume needs a second machine beside ${node}. ${others}`
+      : newRecord(view, records, { name, sizeBytes, nodes: [node, nodes[0]], data }, random);
+  if (typeof also !== 'string') return { writes: [], also };
+  const note = { type: 'Warning', reason: 'UndeleteFailed', message: also } as const;
+  const notes = [{ kind: 'PersistentVolume', about, ...note } as const];
+  return { writes: [], notes, requeueAfterMs: RETRY_MS };
 }
 
 /** The machine of the first pod, and another one. If there is a data source, the first machine already has it. */
@@ -140,16 +164,21 @@ const refuse = (about: Claim, message: string): Plan => ({
   requeueAfterMs: RETRY_MS,
 });
 
-const volumeFor = (
-  claim: Claim,
-  nodes: readonly string[],
-  reclaimPolicy: string,
-  current: readonly string[],
+interface ReplicatedVolumeFields {
+  readonly nodes: readonly string[];
+  readonly current: readonly string[];
+  readonly reclaimPolicy: string;
+}
+
+export const replicatedVolume = (
+  name: string,
+  claim: Readonly<PersistentVolumeClaim>,
+  { nodes, current, reclaimPolicy }: ReplicatedVolumeFields,
 ): PersistentVolume => ({
   apiVersion: 'v1',
   kind: 'PersistentVolume',
   metadata: {
-    name: localVolumeName(claim),
+    name,
     annotations: {
       [PROVISIONED_BY]: REPLICATED_PROVISIONER,
       [REPLICAS_ON_KEY]: nodes.join(),
@@ -162,7 +191,7 @@ const volumeFor = (
     persistentVolumeReclaimPolicy: reclaimPolicy,
     storageClassName: storageClassOf(claim),
     volumeMode: 'Filesystem',
-    local: { path: replicatedPath(localVolumeName(claim)) },
+    local: { path: replicatedPath(name) },
     claimRef: referenceTo(claim),
     nodeAffinity: affinityTo(current),
   },

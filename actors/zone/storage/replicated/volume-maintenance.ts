@@ -23,9 +23,11 @@ import {
   type VolumeReplicas,
 } from '../../../objects/storage/volume-replicas.ts';
 import { isBoundTo, VOLUME_PROTECTION } from '../../../objects/storage/volume-claims.ts';
+import { undeletedFrom } from '../../../objects/storage/volume-trash.ts';
 import { NO_PLAN, type Moment, type Note, type Plan } from '../../duties/controller.ts';
 import { isBeingCopied } from './data-source.ts';
 import { grow } from './expansion.ts';
+import { provideUndeleted } from './new-volume.ts';
 import { recording, replaceLost } from './replica-replacement.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -48,13 +50,17 @@ export function maintainVolume(
   const found = view.get('PersistentVolumeClaim', ref?.namespace ?? '', ref?.name ?? '');
   const claim = found !== undefined && isBoundTo(volume, found) ? found : undefined;
   const keepsData = volume.spec?.persistentVolumeReclaimPolicy !== 'Delete';
-  const isToGo = isEnding(volume) || (!keepsData && ref !== undefined);
+  // Without the uid of a claim, the volume is reserved for one that may not exist yet.
+  const isToGo = isEnding(volume) || (!keepsData && ref?.uid !== undefined);
   if (claim === undefined && isToGo) {
     return !keepsData && isBeingCopied(records, name)
       ? { ...NO_PLAN, requeueAfterMs: COPYING_MS }
       : releaseVolume(volume, keepsData ? undefined : read, moment);
   }
-  if (read === undefined) return NO_PLAN;
+  if (read === undefined) {
+    const source = undeletedFrom(volume);
+    return source === undefined ? NO_PLAN : provideUndeleted(view, records, volume, source, moment);
+  }
   const { replicas: placed, requeueAfterMs } = replaceLost(
     view,
     records,

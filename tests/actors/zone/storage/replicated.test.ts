@@ -28,7 +28,7 @@ function devicesOf(
   name: string,
   full: ReadonlySet<string>,
   missing?: string,
-): ReplicaDevices {
+): Omit<ReplicaDevices, 'trash'> {
   const machine = copies.machine(name);
   let place = { volume: '', number: 0 };
   return {

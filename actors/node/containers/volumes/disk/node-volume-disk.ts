@@ -4,6 +4,7 @@
 //   pods/UID/.subpaths/    subPaths of volumes, mounted here so that no pod can replace them
 //   memory/UID/VOLUME      Secrets and tokens; `memory` is a tmpfs if this peer has one or may mount one
 //   claims/NAME            data that outlives pods
+//   claims/.trash          that data after its volume was removed
 
 import {
   chmod,
@@ -22,6 +23,7 @@ import {
 import { basename, dirname, join } from 'node:path';
 import { asSkeinError, createTurns, failed, ok } from '../../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../../runtime/index.ts';
+import { LOCAL_PROVISIONER } from '../../../../objects/storage/volume-claims.ts';
 import type { EmptyPlan } from '../empty-plan.ts';
 import type { VolumeDisk, VolumeLocation, WrittenFile } from '../volume-disk.ts';
 import { currentVersion, writeTogether, type Ownership } from './atomic-files.ts';
@@ -37,6 +39,7 @@ import {
   rememberUser,
   userOfPod,
 } from './pod-directories.ts';
+import { createTrashDirectory, TRASH_NAME } from './trash-directory.ts';
 import { createHash } from 'node:crypto';
 
 export interface NodeVolumeDiskOptions {
@@ -91,6 +94,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
   const pods = join(directory, 'pods');
   const memory = options.memory ?? join(directory, 'memory');
   const claims = join(directory, 'claims');
+  const trash = createTrashDirectory(claims, LOCAL_PROVISIONER);
   const workIn = createFileWorker(directory, timeoutMs);
   const turns = createTurns();
   /** A caller that has timed out repeats its call, which must not overlap with the first. */
@@ -252,18 +256,28 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
         return path;
       }),
     removeClaim: (volume) =>
-      inTurn(volume, () => rm(join(claims, basename(volume)), { recursive: true, force: true })),
+      inTurn(volume, async () => {
+        const path = join(claims, basename(volume));
+        // Succeeds only for an empty directory.
+        await rmdir(path).catch(() => trash.put(volume, path));
+        await trash.forget(volume);
+      }),
+    undeleteClaim: (id, volume) =>
+      inTurn(volume, () => trash.take(id, volume, join(claims, basename(volume)))),
+    trash: trash.port,
     removeEmptyClaims: (wanted) =>
       attempt(async () => {
         for (const name of await readdir(claims).catch(() => [])) {
-          if (!wanted.has(name)) await rmdir(join(claims, name)).catch(() => undefined);
+          if (name === TRASH_NAME || wanted.has(name)) continue;
+          await rmdir(join(claims, name)).catch(() => undefined);
         }
       }),
     claimCapacityBytes: () => capacityBytes(claims),
     close: async () => {
       const left = await readdir(memory).catch(() => undefined);
       if (left?.length === 0) await unmountBelow(memory).catch(() => undefined);
-      for (const path of [memory, pods, claims, directory]) await removeEmpty(path);
+      for (const path of [memory, pods, join(claims, TRASH_NAME), claims, directory])
+        await removeEmpty(path);
     },
   };
 }

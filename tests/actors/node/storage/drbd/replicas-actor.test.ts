@@ -37,7 +37,7 @@ describe('the volume replica actor', () => {
     const key = volumeReplicasKey('pvc-1');
     store.apply({ compare: [], success: [{ type: 'put', key, value: '{"later":true}' }] });
     const steps: string[] = [];
-    const devices: ReplicaDevices = {
+    const devices: Omit<ReplicaDevices, 'trash'> = {
       address: () => '10.0.0.1',
       missing: () => Promise.resolve(undefined),
       canClone: () => Promise.resolve(false),
@@ -92,7 +92,7 @@ describe('the volume replica actor', () => {
     let role: Device['role'] = 'Primary';
     const [connection, disk] = ['Connected', 'UpToDate'];
     const device = { connection, otherRole: 'Secondary', disk, otherDisk: disk, isFrozen: false };
-    const devices: ReplicaDevices = {
+    const devices: Omit<ReplicaDevices, 'trash'> = {
       address: () => 'a',
       missing: () => Promise.resolve(undefined),
       canClone: () => Promise.resolve(false),

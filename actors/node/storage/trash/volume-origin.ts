@@ -1,0 +1,59 @@
+// Describes what a live volume is for, so that its record in the trash can give it a claim again. Pure.
+
+import type { StoreView } from '../../../../consensus/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import { parseTimestamp } from '../../../kinds/meta/meta.ts';
+import { spreadOf } from '../../../objects/federation/charter.ts';
+import { CLAIM_ZONES } from '../../../objects/federation/claim-zones.ts';
+import { REPLACES_VOLUME } from '../../../objects/federation/primary-record.ts';
+import { isEphemeral } from '../../../objects/federation/volume-reports.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { isBoundTo, storageClassOf } from '../../../objects/storage/volume-claims.ts';
+import { NEW_VOLUME_OF, OLD_VOLUME_OF } from '../../../objects/storage/volume-moves.ts';
+import type { VolumeOrigin } from '../../../objects/storage/volume-trash.ts';
+
+/** The annotations of a claim that are about its present volume, by their prefixes. */
+const BINDING_ANNOTATIONS = [
+  'pv.kubernetes.io/',
+  'volume.kubernetes.io/',
+  'volume.beta.kubernetes.io/',
+  CLAIM_ZONES,
+  REPLACES_VOLUME,
+  NEW_VOLUME_OF,
+  OLD_VOLUME_OF,
+];
+
+function detailsOf(claim: Stored<'PersistentVolumeClaim'>): NonNullable<VolumeOrigin['details']> {
+  const { creationTimestamp, labels = {}, annotations = {} } = claim.metadata;
+  const lasting = Object.entries(annotations).filter(
+    ([key]) => !BINDING_ANNOTATIONS.some((prefix) => key.startsWith(prefix)),
+  );
+  return {
+    createdMs: parseTimestamp(creationTimestamp) ?? 0,
+    labels,
+    annotations: Object.fromEntries(lasting),
+    isEphemeral: isEphemeral(claim),
+  };
+}
+
+/** Undefined for a volume that names no claim. What is no longer known is left out, so that it stays as it was stored. */
+export function originOf(
+  view: Pick<ObjectView, 'get'>,
+  records: Pick<StoreView, 'get'>,
+  volume: Stored<'PersistentVolume'>,
+): VolumeOrigin | undefined {
+  const { claimRef, capacity, accessModes = [] } = volume.spec ?? {};
+  const { namespace, name } = claimRef ?? {};
+  if (namespace === undefined || name === undefined) return undefined;
+  const claim = view.get('PersistentVolumeClaim', namespace, name);
+  const spread = spreadOf(records, namespace);
+  return {
+    namespace,
+    claim: name,
+    className: storageClassOf(volume),
+    storage: capacity?.['storage'] ?? '0',
+    accessModes,
+    ...(claim !== undefined && isBoundTo(volume, claim) && { details: detailsOf(claim) }),
+    ...(spread !== undefined && { spreadOver: [...(spread.zones ?? [])] }),
+  };
+}

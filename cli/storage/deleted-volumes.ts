@@ -1,0 +1,160 @@
+// Finds the copies of deleted volumes in the trash of all machines and zones, and orders them by how new their data is.
+
+import type { DeletedVolume, DeletedVolumeList } from '../../actors/index.ts';
+import { groupBy } from '../../runtime/index.ts';
+import type { Client } from '../client/client.ts';
+import { knownZones } from '../federation/zone-choice.ts';
+import type { Invocation } from '../shell/command.ts';
+import { agoText } from '../shell/durations.ts';
+import { asFailure, isNotFound, refused } from '../shell/failure.ts';
+import { skeinPath } from './volume-reports.ts';
+
+export interface ZoneClient {
+  /** Empty if only one zone is asked. */
+  readonly zone: string;
+  /** Whether the session's own client is in this zone. */
+  readonly isOwn: boolean;
+  readonly client: Client;
+}
+
+export interface Copy extends DeletedVolume {
+  readonly zone: string;
+}
+
+/** The results of the zones that responded. */
+export interface ZoneResults<T> {
+  readonly results: readonly (ZoneClient & { readonly value: T })[];
+  /** A sentence for each other zone. */
+  readonly failures: readonly string[];
+}
+
+export interface Trash {
+  /** The newest data of each claim comes first. */
+  readonly copies: readonly Copy[];
+  readonly zones: readonly ZoneClient[];
+  /** A sentence for each machine or zone whose copies are unknown. */
+  readonly unknown: readonly string[];
+}
+
+export const DELETED_VOLUMES_PATH = skeinPath('', 'deletedvolumes');
+
+const OLD_PEER =
+  'the peer runs a release that has no trash: upgrade it, or ask another one with --peer';
+
+/** Asks every zone, or the one that --zone names. Throws if the session's own zone fails. */
+export async function askZones<T>(
+  { args, session }: Pick<Invocation, 'args' | 'session'>,
+  ask: (client: Client) => Promise<T>,
+): Promise<ZoneResults<T>> {
+  const { client, inZone } = await session();
+  const value = await ask(client).catch((error: unknown) => {
+    throw isNotFound(error) ? refused(`Cannot use the trash: ${OLD_PEER}.`) : error;
+  });
+  const known = args.text('zone') === undefined ? await knownZones(client) : [];
+  const others = known.filter(({ status }) => status?.state !== 'here');
+  const own = others.length === 0 ? undefined : known.find((zone) => !others.includes(zone));
+  const outcomes = await Promise.all(
+    others.map(async ({ metadata: { name: zone } }) => {
+      try {
+        const there = await inZone(zone);
+        return { zone, isOwn: false, client: there, value: await ask(there) };
+      } catch (error) {
+        const why = isNotFound(error) ? OLD_PEER : asFailure(error).message.replace(/\.$/, '');
+        return `zone ${zone}: ${why}`;
+      }
+    }),
+  );
+  return {
+    results: [
+      { zone: own?.metadata.name ?? '', isOwn: true, client, value },
+      ...outcomes.filter((outcome) => typeof outcome !== 'string'),
+    ],
+    failures: outcomes.filter((outcome) => typeof outcome === 'string'),
+  };
+}
+
+export const placeOf = (zone: string, node: string): string => (zone ? `${zone}/${node}` : node);
+
+export async function readTrash(invocation: Pick<Invocation, 'args' | 'session'>): Promise<Trash> {
+  const { results, failures } = await askZones(invocation, (client) =>
+    client.json<DeletedVolumeList>({ path: DELETED_VOLUMES_PATH, isOfOwnZone: true }),
+  );
+  const copies = results.flatMap(({ zone, value }) => value.items.map((one) => ({ ...one, zone })));
+  const machines = results.flatMap(({ zone, value }) =>
+    value.unknown.map(({ node, why }) => `machine ${placeOf(zone, node)}: ${why}`),
+  );
+  return { copies: newestFirst(copies), zones: results, unknown: [...failures, ...machines] };
+}
+
+export const unknownText = ({ unknown }: Pick<Trash, 'unknown'>): string =>
+  unknown.map((what) => `Warning: the copies are unknown in ${what}\n`).join('');
+
+/** Whether the copy may lack writes that another copy of its volume has. */
+export const mayBeBehind = ({ status }: Copy): boolean =>
+  status.role === 'standby' || status.role === 'outdated-replica';
+
+const timeOf = (text: string | undefined): number => Date.parse(text ?? '') || 0;
+
+/** Compares two copies of one volume. When a copy was deleted says little: its machine may have been off. */
+const byNewestData = ({ status: a }: Copy, { status: b }: Copy): number =>
+  Number(a.role === 'outdated-replica') - Number(b.role === 'outdated-replica') ||
+  b.epoch - a.epoch ||
+  Number(a.role === 'standby') - Number(b.role === 'standby') ||
+  timeOf(b.snapshotAt) - timeOf(a.snapshotAt) ||
+  timeOf(b.deletedAt) - timeOf(a.deletedAt);
+
+/** Of the volumes that one name had in turn, that of the latest claim comes first. Pure. */
+export function newestFirst(copies: readonly Copy[]): readonly Copy[] {
+  const volumes = [...groupBy(copies, ({ status }) => status.volume).values()].map((ofVolume) => {
+    const created = ofVolume.flatMap(({ status }) => status.origin?.details?.createdMs ?? []);
+    const seen = ofVolume.map(({ status }) => timeOf(status.snapshotAt ?? status.deletedAt));
+    return {
+      copies: ofVolume.toSorted(byNewestData),
+      sinceMs: created.length > 0 ? Math.max(...created) : Math.min(...seen),
+      untilMs: Math.max(...seen),
+    };
+  });
+  return volumes
+    .toSorted((a, b) => b.sinceMs - a.sinceMs || b.untilMs - a.untilMs)
+    .flatMap((volume) => volume.copies);
+}
+
+export const isCopyOf = ({ status: { origin } }: Copy, namespace: string, claim: string): boolean =>
+  origin?.namespace === namespace && origin.claim === claim;
+
+export const claimOfCopy = ({ status: { origin, volume } }: Copy): string =>
+  origin === undefined ? volume : `${origin.namespace}/${origin.claim}`;
+
+export function contentText({ status }: Copy): string {
+  const { role, snapshotAt, undeletingAs } = status;
+  if (undeletingAs !== undefined) return `being undeleted as ${undeletingAs}`;
+  const taken = snapshotAt === undefined ? '' : `, as of ${agoText(snapshotAt, Date.now())} ago`;
+  return `${role.replace('-', ' ')}${taken}`;
+}
+
+export const copyText = (copy: Copy): string =>
+  `copy ${copy.status.id} on ${placeOf(copy.zone, copy.status.node)} (${contentText(copy)}; deleted ${agoText(copy.status.deletedAt, Date.now())} ago)`;
+
+/** Throws if no machine that responded has the copy. */
+export function copyWithId(trash: Pick<Trash, 'copies'>, id: string): Copy {
+  const found = trash.copies.find(({ status }) => status.id === id);
+  if (found !== undefined) return found;
+  throw refused(`The trash has no copy ${JSON.stringify(id)}. \`skein volumes trash\` lists them.`);
+}
+
+export const zoneOfCopy = ({ zones }: Trash, copy: Copy): ZoneClient =>
+  zones.find(({ zone }) => zone === copy.zone)!;
+
+export const pathOfCopy = ({ metadata }: Copy): string =>
+  `${DELETED_VOLUMES_PATH}/${metadata.name}`;
+
+const NAMES_LIMIT = 5;
+
+/** The line of `skein volumes` about the trash. Empty if it has nothing of the namespace; of any, for ''. */
+export function trashNote({ copies }: Pick<Trash, 'copies'>, namespace: string): string {
+  const shown = copies.filter(({ status }) => [status.origin?.namespace, ''].includes(namespace));
+  const names = [...new Set(shown.map(claimOfCopy))];
+  if (names.length === 0) return '';
+  const more = names.length > NAMES_LIMIT ? ` and ${names.length - NAMES_LIMIT} more` : '';
+  return `The trash has deleted data of ${names.slice(0, NAMES_LIMIT).join(', ')}${more}: see \`skein volumes trash\`.\n`;
+}

@@ -1,0 +1,302 @@
+// Gives a copy in the trash a claim again. Each step is derived from the cluster, so a repeated run continues.
+//
+//   namespace ---> volume, reserved for the claim ---> its node moves the data back ---> claim ---> bound
+//
+// The claim comes last, so that it never exists without its data.
+
+import { setTimeout as delay } from 'node:timers/promises';
+import type { PersistentVolume, PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
+import type { DeletedVolume, VolumeUndeletion } from '../../actors/index.ts';
+import type { Client } from '../client/client.ts';
+import type { ApiObject } from '../client/watch.ts';
+import { spreadCommand } from '../commands/spread.ts';
+import { parseArguments } from '../shell/arguments.ts';
+import type { Invocation } from '../shell/command.ts';
+import { alreadyExists, isNotFound, refused } from '../shell/failure.ts';
+import {
+  copyText,
+  copyWithId,
+  isCopyOf,
+  mayBeBehind,
+  pathOfCopy,
+  readTrash,
+  unknownText,
+  zoneOfCopy,
+} from './deleted-volumes.ts';
+import type { Copy, Trash } from './deleted-volumes.ts';
+import { skeinPath } from './volume-reports.ts';
+
+const POLL_INTERVAL_MS = 250;
+
+export interface UndeleteOptions {
+  readonly namespace: string;
+  /** The name of the deleted claim. */
+  readonly claim: string;
+  /** The name of the new claim. */
+  readonly name: string;
+  /** The id of the copy that the user has chosen. */
+  readonly id: string | undefined;
+  readonly timeoutMs: number;
+}
+
+/** Resolves when `why` returns nothing. Otherwise `why` says what is still missing, for the timeout's message. */
+type Await = (why: () => Promise<string | undefined>) => Promise<void>;
+
+function awaitingUntil({ terminal }: Invocation, timeoutMs: number): Await {
+  const endMs = performance.now() + timeoutMs;
+  return async (why) => {
+    for (let missing = await why(); missing !== undefined; missing = await why()) {
+      if (performance.now() > endMs || terminal.interrupted.aborted)
+        throw refused(`Not finished: ${missing}. Repeat this command to continue.`);
+      await delay(POLL_INTERVAL_MS);
+    }
+  };
+}
+
+const find = <T = ApiObject>(client: Client, path: string): Promise<T | undefined> =>
+  client.json<T>({ path, isOfOwnZone: true }).catch((error: unknown) => {
+    if (!isNotFound(error)) throw error;
+    return undefined;
+  });
+
+async function create(client: Client, path: string, body: object): Promise<void> {
+  await client.json({ method: 'POST', path, body }).catch((error: unknown) => {
+    if (!alreadyExists(error)) throw error;
+  });
+}
+
+const namespacePath = (namespace: string): string =>
+  `/api/v1/namespaces/${encodeURIComponent(namespace)}`;
+const claimsPath = (namespace: string): string =>
+  `${namespacePath(namespace)}/persistentvolumeclaims`;
+const claimPath = ({ namespace, name }: UndeleteOptions): string =>
+  `${claimsPath(namespace)}/${encodeURIComponent(name)}`;
+
+const begunCopy = (
+  { copies }: Pick<Trash, 'copies'>,
+  { namespace, name }: UndeleteOptions,
+): Copy | undefined => copies.find(({ status }) => status.undeletingAs === `${namespace}/${name}`);
+
+/** The copy that an earlier run has begun with, else the user's choice, else the newest. Throws if there is none. Pure. */
+export function chooseCopy(
+  trash: Pick<Trash, 'copies' | 'unknown'>,
+  options: UndeleteOptions,
+): Copy {
+  const { namespace, claim, name, id } = options;
+  const begun = begunCopy(trash, options);
+  if (begun !== undefined && (id ?? begun.status.id) !== begun.status.id)
+    throw refused(
+      `Claim ${namespace}/${name} is being undeleted from copy ${begun.status.id}. Finish that without --copy, or give the other copy another name with --as NAME.`,
+    );
+  if (begun !== undefined) return begun;
+  if (id !== undefined) return copyWithId(trash, id);
+  const newest = trash.copies.find((copy) => isCopyOf(copy, namespace, claim));
+  if (newest === undefined)
+    throw refused(
+      `The trash has no ${trash.unknown.length > 0 ? 'known ' : ''}copy of claim ${namespace}/${claim}. \`skein volumes trash\` lists what it has; name another namespace with -n.`,
+    );
+  if (trash.unknown.length > 0 && mayBeBehind(newest))
+    throw refused(
+      `The newest known data is ${copyText(newest)}, and a machine that did not respond may have later data. Retry when it is back, or add --copy ${newest.status.id}.`,
+    );
+  return newest;
+}
+
+const nameTaken = ({ namespace, claim, name }: UndeleteOptions): Error =>
+  refused(
+    `Claim ${namespace}/${name} exists. Delete it first, or give the deleted data another name: skein volumes undelete ${claim} -n ${namespace} --as ${name}-undeleted`,
+  );
+
+/** Whether this is a volume of a built-in class that is about to go, and stands for the old or the new claim. */
+function isLeftOver(
+  { spec, status }: PersistentVolume,
+  { namespace, claim, name }: UndeleteOptions,
+): boolean {
+  const { claimRef, local, persistentVolumeReclaimPolicy: policy } = spec ?? {};
+  if (claimRef?.namespace !== namespace || local === undefined || policy !== 'Delete') return false;
+  return claimRef.name === name || (claimRef.name === claim && status?.phase === 'Released');
+}
+
+/** What a zone still has of the deleted claim. Its newest copy may not have reached the trash yet. */
+async function remainsIn(
+  client: Client,
+  options: UndeleteOptions,
+  awaitsVolumes: boolean,
+): Promise<string | undefined> {
+  const { namespace, name } = options;
+  if ((await find(client, namespacePath(namespace)))?.metadata?.deletionTimestamp !== undefined)
+    return `namespace ${namespace} is still being deleted`;
+  const claim = await find(client, claimPath(options));
+  if (claim?.metadata?.deletionTimestamp !== undefined)
+    return `claim ${namespace}/${name} is still being deleted, because a pod uses it`;
+  if (claim !== undefined) throw nameTaken(options);
+  if (!awaitsVolumes) return undefined;
+  const { items = [] } =
+    (await find<{ readonly items: readonly PersistentVolume[] }>(
+      client,
+      '/api/v1/persistentvolumes',
+    )) ?? {};
+  const left = items.find((volume) => isLeftOver(volume, options));
+  return (
+    left &&
+    `volume ${left.metadata?.name} of the deleted claim is not in the trash yet; --copy ID takes a copy that is`
+  );
+}
+
+/** The trash, once the deletion of the claim has ended in all zones. */
+async function settledTrash(
+  invocation: Invocation,
+  options: UndeleteOptions,
+  until: Await,
+): Promise<Trash> {
+  const first = await readTrash(invocation);
+  if (begunCopy(first, options) !== undefined) return first;
+  // The volume of a machine that is down would never go.
+  const awaitsVolumes = options.id === undefined && first.unknown.length === 0;
+  for (const { client } of first.zones)
+    await until(() => remainsIn(client, options, awaitsVolumes));
+  return readTrash(invocation);
+}
+
+/** Creates the namespace if need be, spread as it was. Resolves with the client through which the claim is written. */
+async function prepareNamespace(
+  invocation: Invocation,
+  trash: Trash,
+  copy: Copy,
+  { namespace }: UndeleteOptions,
+  until: Await,
+): Promise<Client> {
+  const { client: own } = await invocation.session();
+  const { client: holder, isOwn } = zoneOfCopy(trash, copy);
+  const body = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } };
+  const hasNamespace = async (client: Client): Promise<boolean> =>
+    (await find(client, namespacePath(namespace))) !== undefined;
+  const isSpreadIn = async (client: Client): Promise<boolean> =>
+    (await find(client, `${skeinPath(namespace, 'placements')}/placement`)) !== undefined;
+  const { spreadOver } = copy.status.origin ?? {};
+  if (isOwn || spreadOver === undefined) {
+    if (!(await hasNamespace(holder))) await create(holder, '/api/v1/namespaces', body);
+    if (!isOwn) invocation.terminal.err(`Use --zone ${copy.zone} to reach the claim.\n`);
+    return holder;
+  }
+  if (await isSpreadIn(holder)) return (await isSpreadIn(own)) ? own : holder;
+  if (await hasNamespace(own))
+    throw refused(
+      `Namespace ${namespace} is not spread to zone ${copy.zone}, which has the copy. Run \`skein spread ${namespace}\` first, or add --zone ${copy.zone} to get the claim in that zone alone.`,
+    );
+  await create(own, '/api/v1/namespaces', body);
+  const ownZone = trash.zones.find((zone) => zone.isOwn)!.zone;
+  const zones = [...new Set([...spreadOver, ownZone, copy.zone])];
+  const words = [namespace, ...(spreadOver.length > 0 ? [`--over=${zones.join()}`] : [])];
+  const args = parseArguments(spreadCommand, words);
+  await spreadCommand.run({ ...invocation, command: spreadCommand, args });
+  await until(async () =>
+    (await isSpreadIn(holder)) ? undefined : `zone ${copy.zone} lacks namespace ${namespace}`,
+  );
+  return own;
+}
+
+/** Under another name, the claim gets no labels or annotations, so that no Compose project takes it for its own. Pure. */
+export function undeletedClaim(
+  copies: readonly Copy[],
+  { status }: Copy,
+  { namespace, name }: Pick<UndeleteOptions, 'namespace' | 'name'>,
+): PersistentVolumeClaim {
+  // The node of a standby may never have seen the claim.
+  const [details] = [status, ...copies.map((copy) => copy.status)].flatMap(({ volume, origin }) =>
+    volume === status.volume && origin?.claim === name ? (origin.details ?? []) : [],
+  );
+  const { labels = {}, annotations = {} } = details ?? {};
+  return {
+    apiVersion: 'v1',
+    kind: 'PersistentVolumeClaim',
+    metadata: { namespace, name, labels, annotations: { ...annotations } },
+    spec: {
+      accessModes: status.origin?.accessModes ?? ['ReadWriteOnce'],
+      storageClassName: status.storageClassName,
+      resources: { requests: { storage: status.size } },
+    },
+  };
+}
+
+/** Resolves with the copy that the claim is bound to. */
+export async function undeleteVolume(
+  invocation: Invocation,
+  options: UndeleteOptions,
+): Promise<Copy> {
+  const { CLAIM_ZONES } = await import('../../actors/index.ts');
+  const { terminal } = invocation;
+  const { namespace, claim, name } = options;
+  const until = awaitingUntil(invocation, options.timeoutMs);
+  const trash = await settledTrash(invocation, options, until);
+  terminal.err(unknownText(trash));
+  const copy = chooseCopy(trash, options);
+  terminal.out(`Taking ${copyText(copy)}.\n`);
+  for (const other of trash.copies.filter((one) => one !== copy && isCopyOf(one, namespace, claim)))
+    terminal.out(`  The trash keeps ${copyText(other)}.\n`);
+
+  const { client: holder } = zoneOfCopy(trash, copy);
+  const writer = await prepareNamespace(invocation, trash, copy, options, until);
+  const undeletions = skeinPath(namespace, 'volumeundeletions');
+  const statusIn = async (client: Client): Promise<VolumeUndeletion['status'] | undefined> =>
+    (await find<VolumeUndeletion>(client, `${undeletions}/${name}`))?.status;
+  const body = {
+    apiVersion: 'skein.dev/v1',
+    kind: 'VolumeUndeletion',
+    spec: { copy: copy.metadata.name, claim: name },
+  };
+  const { status } = await holder.json<VolumeUndeletion>({
+    method: 'POST',
+    path: undeletions,
+    body,
+  });
+  const volume = status.volume!;
+  await until(async () => {
+    const found = await find<DeletedVolume>(holder, pathOfCopy(copy));
+    // A second run of this command may have finished meanwhile.
+    if (found === undefined ? (await statusIn(holder))?.volume === volume : !found.status.hasData)
+      return undefined;
+    return `${copy.status.node} has not moved the data back: see skein describe pv ${volume}`;
+  });
+
+  // A mirror of the claim loses its `volumeName`, so the annotation keeps other zones from creating an empty volume.
+  const isSpread = status.zones.length > 0;
+  const manifest = undeletedClaim(trash.copies, copy, options);
+  if (isSpread) manifest.metadata!.annotations![CLAIM_ZONES] = status.zones.join();
+  else manifest.spec!.volumeName = volume;
+  await create(writer, claimsPath(namespace), manifest);
+  await until(async () => {
+    const found = await find<PersistentVolumeClaim>(holder, claimPath(options));
+    const { volumeName = volume } = found?.spec ?? {};
+    if (volumeName !== volume)
+      throw refused(
+        `Another claim ${namespace}/${name} was created meanwhile. Delete it, and repeat this command.`,
+      );
+    return found?.status?.phase === 'Bound'
+      ? undefined
+      : `the claim is not bound: see skein why pvc/${name} -n ${namespace}`;
+  });
+
+  if (isSpread) {
+    for (const { zone, client } of trash.zones) {
+      await until(async () => {
+        // A zone that the namespace is not spread to has no such claim.
+        const { zones = status.zones } = (await statusIn(client)) ?? {};
+        return zones.includes(status.zones[0]!)
+          ? undefined
+          : `zone ${zone} does not know the volume`;
+      });
+    }
+    // From now on the volume itself ties the claim to its zone.
+    await writer.json({
+      method: 'PATCH',
+      path: claimPath(options),
+      contentType: 'application/merge-patch+json',
+      body: { metadata: { annotations: { [CLAIM_ZONES]: null } } },
+    });
+  }
+  await holder.json({ method: 'DELETE', path: pathOfCopy(copy) }).catch((error: unknown) => {
+    if (!isNotFound(error)) throw error;
+  });
+  return copy;
+}
