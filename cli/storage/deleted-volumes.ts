@@ -34,6 +34,8 @@ export interface Trash {
   readonly zones: readonly ZoneClient[];
   /** A sentence for each machine or zone whose copies are unknown. */
   readonly unknown: readonly string[];
+  /** The volumes on machines that responded that may be about to reach the trash. */
+  readonly pending: DeletedVolumeList['pending'];
 }
 
 export const DELETED_VOLUMES_PATH = skeinPath('', 'deletedvolumes');
@@ -83,7 +85,11 @@ export async function readTrash(invocation: Pick<Invocation, 'args' | 'session'>
   const machines = results.flatMap(({ zone, value }) =>
     value.unknown.map(({ node, why }) => `machine ${placeOf(zone, node)}: ${why}`),
   );
-  return { copies: newestFirst(copies), zones: results, unknown: [...failures, ...machines] };
+  const pending = results.flatMap(({ value }) =>
+    value.pending.filter(({ node }) => !value.unknown.some((machine) => machine.node === node)),
+  );
+  const unknown = [...failures, ...machines];
+  return { copies: newestFirst(copies), zones: results, unknown, pending };
 }
 
 export const unknownText = ({ unknown }: Pick<Trash, 'unknown'>): string =>

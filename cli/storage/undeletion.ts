@@ -5,14 +5,14 @@
 // The claim comes last, so that it never exists without its data.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import type { PersistentVolume, PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
+import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import type { DeletedVolume, VolumeUndeletion } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import type { ApiObject } from '../client/watch.ts';
 import { spreadCommand } from '../commands/spread.ts';
 import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
-import { alreadyExists, isNotFound, refused } from '../shell/failure.ts';
+import { alreadyExists, isForbidden, isNotFound, refused } from '../shell/failure.ts';
 import {
   copyText,
   copyWithId,
@@ -53,9 +53,10 @@ function awaitingUntil({ terminal }: Invocation, timeoutMs: number): Await {
   };
 }
 
+/** An administrator of another zone has no rights in a namespace that the zone lacks. */
 const find = <T = ApiObject>(client: Client, path: string): Promise<T | undefined> =>
   client.json<T>({ path, isOfOwnZone: true }).catch((error: unknown) => {
-    if (!isNotFound(error)) throw error;
+    if (!isNotFound(error) && !isForbidden(error)) throw error;
     return undefined;
   });
 
@@ -107,39 +108,32 @@ const nameTaken = ({ namespace, claim, name }: UndeleteOptions): Error =>
     `Claim ${namespace}/${name} exists. Delete it first, or give the deleted data another name: skein volumes undelete ${claim} -n ${namespace} --as ${name}-undeleted`,
   );
 
-/** Whether this is a volume of a built-in class that is about to go, and stands for the old or the new claim. */
-function isLeftOver(
-  { spec, status }: PersistentVolume,
-  { namespace, claim, name }: UndeleteOptions,
-): boolean {
-  const { claimRef, local, persistentVolumeReclaimPolicy: policy } = spec ?? {};
-  if (claimRef?.namespace !== namespace || local === undefined || policy !== 'Delete') return false;
-  return claimRef.name === name || (claimRef.name === claim && status?.phase === 'Released');
-}
-
-/** What a zone still has of the deleted claim. Its newest copy may not have reached the trash yet. */
-async function remainsIn(
-  client: Client,
-  options: UndeleteOptions,
-  awaitsVolumes: boolean,
-): Promise<string | undefined> {
+/** What is left of the deleted claim in a zone. Throws if the name belongs to a claim that stays. */
+async function remainsIn(client: Client, options: UndeleteOptions): Promise<string | undefined> {
   const { namespace, name } = options;
   if ((await find(client, namespacePath(namespace)))?.metadata?.deletionTimestamp !== undefined)
     return `namespace ${namespace} is still being deleted`;
   const claim = await find(client, claimPath(options));
-  if (claim?.metadata?.deletionTimestamp !== undefined)
-    return `claim ${namespace}/${name} is still being deleted, because a pod uses it`;
-  if (claim !== undefined) throw nameTaken(options);
-  if (!awaitsVolumes) return undefined;
-  const { items = [] } =
-    (await find<{ readonly items: readonly PersistentVolume[] }>(
-      client,
-      '/api/v1/persistentvolumes',
-    )) ?? {};
-  const left = items.find((volume) => isLeftOver(volume, options));
+  if (claim === undefined) return undefined;
+  if (claim.metadata?.deletionTimestamp === undefined) throw nameTaken(options);
+  return `claim ${namespace}/${name} is still being deleted, because a pod uses it`;
+}
+
+/** Why it is too early to choose a copy: the newest may be on its way, or a standby still has the claim's name. Pure. */
+export function whyUnsettled(
+  { pending, unknown }: Pick<Trash, 'pending' | 'unknown'>,
+  { namespace, claim, name, id }: UndeleteOptions,
+): string | undefined {
+  if (id !== undefined) return undefined;
+  // A standby stays while its primary is unreachable.
+  const awaited = pending.find(({ claim: of, isStandby }) =>
+    isStandby
+      ? of === `${namespace}/${name}` && unknown.length === 0
+      : of === `${namespace}/${claim}`,
+  );
   return (
-    left &&
-    `volume ${left.metadata?.name} of the deleted claim is not in the trash yet; --copy ID takes a copy that is`
+    awaited &&
+    `the volume of ${awaited.claim} on ${awaited.node} is not in the trash yet; --copy ID takes a copy that is`
   );
 }
 
@@ -149,13 +143,14 @@ async function settledTrash(
   options: UndeleteOptions,
   until: Await,
 ): Promise<Trash> {
-  const first = await readTrash(invocation);
-  if (begunCopy(first, options) !== undefined) return first;
-  // The volume of a machine that is down would never go.
-  const awaitsVolumes = options.id === undefined && first.unknown.length === 0;
-  for (const { client } of first.zones)
-    await until(() => remainsIn(client, options, awaitsVolumes));
-  return readTrash(invocation);
+  let trash = await readTrash(invocation);
+  if (begunCopy(trash, options) !== undefined) return trash;
+  for (const { client } of trash.zones) await until(() => remainsIn(client, options));
+  await until(async () => {
+    trash = await readTrash(invocation);
+    return whyUnsettled(trash, options);
+  });
+  return trash;
 }
 
 /** Creates the namespace if need be, spread as it was. Resolves with the client through which the claim is written. */

@@ -15,6 +15,8 @@ import {
   ADMINISTRATORS_BINDING,
   isBoundAdministrator,
 } from '../../objects/federation/zone-administrators.ts';
+import { TRASH_SETTINGS } from '../../objects/storage/trash-settings.ts';
+import { DELETED_VOLUMES, VOLUME_UNDELETIONS } from '../../objects/storage/volume-trash.ts';
 
 const MASTERS = 'system:masters';
 
@@ -26,6 +28,8 @@ export const isMaster = ({ groups }: User): boolean => groups.includes(MASTERS);
 /** Anybody may read the health endpoints, since load balancers probe them before any roles exist. */
 const HEALTH = /^\/(healthz|livez|readyz)(\/|$)/;
 
+const TRASH_RESOURCES: readonly string[] = [DELETED_VOLUMES, VOLUME_UNDELETIONS];
+
 /**
  * These resources give access to the cluster's keys, decide who is who, or write a machine's files as root, even through
  * links that a pod has created, and so grant every other right. Those of the trash hand out or erase the data of any
@@ -35,14 +39,22 @@ const KEYS_TO_ALL: ReadonlySet<string> = new Set([
   'backups',
   'backupschedules',
   'volumedata',
-  'deletedvolumes',
-  'volumeundeletions',
-  'trashsettings',
+  ...TRASH_RESOURCES,
+  TRASH_SETTINGS,
   'authenticationconfigurations',
 ]);
 
 const isKeyToAll = (asked: Attributes): boolean =>
   asked.type === 'resource' && asked.group === SKEIN_GROUP && KEYS_TO_ALL.has(asked.resource);
+
+/**
+ * The administrators of another zone get only the copies of namespaces that they managed. The handlers check that,
+ * because a namespace and its RoleBinding may be deleted before its copies.
+ */
+const isTrashOfOtherZone = ({ groups }: User, asked: Attributes): boolean =>
+  asked.type === 'resource' &&
+  TRASH_RESOURCES.includes(asked.resource) &&
+  groups.some((group) => /^zone:[^:]+:system:masters$/.test(group));
 
 const ADMINISTRATORS_ONLY = 'this requires an administrator with full cluster rights';
 
@@ -122,6 +134,7 @@ export function createAuthorization(
     const asNode = node === undefined ? undefined : authorizeNode(view, node, asked);
     if (asNode?.allowed === true) return asNode;
     if (isKeyToAll(asked)) {
+      if (isTrashOfOtherZone(user, asked)) return { allowed: true, reason: '' };
       const whole = byRoles(index, user, EVERYTHING);
       return whole.allowed ? whole : { allowed: false, reason: ADMINISTRATORS_ONLY };
     }

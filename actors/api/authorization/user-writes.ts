@@ -1,6 +1,6 @@
 // Write guard for users: the Raft leader checks a request's writes by the same authorization as the receiving peer.
 
-import type { Namespace, Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { Namespace, PersistentVolume, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { PodDisruptionBudget } from 'kubernetes-types/policy/v1.d.ts';
 import {
   isReserved,
@@ -13,6 +13,7 @@ import { isCustom } from '../../kinds/kinds.ts';
 import type { KindId, KubernetesObject, ObjectTypes, Stored } from '../../kinds/kinds.ts';
 import { disruptedAs } from '../../kinds/pod/disruption.ts';
 import { formatObjectKey } from '../../objects/store/object-keys.ts';
+import { undeletedFrom, VOLUME_UNDELETIONS } from '../../objects/storage/volume-trash.ts';
 import { isCharge } from '../../objects/pod-admission/quota.ts';
 import {
   boundAs,
@@ -112,6 +113,11 @@ const ESCALATING: ReadonlySet<KindId> = new Set([
 function isOf(action: UserAction, object: ProposedObject, kinds: ServedKinds): boolean {
   const { type, key, before, after } = object;
   const { verb, group, resource, subresource, namespace, name } = action;
+  if (group === SKEIN_GROUP && resource === VOLUME_UNDELETIONS) {
+    const volume = key.kind === 'PersistentVolume' && type === 'create' ? after() : undefined;
+    const { claimRef } = (volume as PersistentVolume | undefined)?.spec ?? {};
+    return claimRef?.namespace === namespace && undeletedFrom(volume!) !== undefined;
+  }
   // Removing a peer also deletes its Node.
   if (group === SKEIN_GROUP && builtInKinds.at(group, SKEIN_VERSION, resource) === undefined) {
     return type === 'delete' && key.kind === 'Node' && key.name === name;

@@ -25,6 +25,8 @@ const volumeOrigin = z.object({
     .optional(),
   /** Present if the namespace was spread: its zones, or none for all zones. */
   spreadOver: z.array(name).optional(),
+  /** The groups of other zones' administrators that managed the namespace. They may use its copies here. */
+  administrators: z.array(z.string()).optional(),
   /** Present for a DRBD replica: whether it was current at this revision of the volume's record. */
   replica: z.object({ isCurrent: z.boolean(), revision: z.number() }).optional(),
 });
@@ -86,7 +88,7 @@ export interface TrashListener {
 
 /** The trash of one provisioner. Its adapter fills it whenever it removes data. Every call is idempotent. */
 export interface VolumeTrash {
-  /** Stores the origin of a live volume. Known `details` of the same claim stay if `origin` has none. */
+  /** Stores the origin of a live volume. Known fields of the same claim stay if `origin` lacks them. */
   readonly describe: (volume: string, origin: VolumeOrigin) => Promise<Result<void>>;
   readonly list: () => Promise<Result<readonly TrashEntry[]>>;
   readonly setKept: (id: string, keptMs: number) => Promise<Result<void>>;
@@ -97,6 +99,10 @@ export interface VolumeTrash {
   /** Sets the only listener. Returns a function that removes it. */
   readonly listen: (listener: TrashListener) => () => void;
 }
+
+/** The resources of skein.dev that list and erase copies, and that undelete them. */
+export const DELETED_VOLUMES = 'deletedvolumes';
+export const VOLUME_UNDELETIONS = 'volumeundeletions';
 
 /** The annotation of a PersistentVolume that gets its data from the trash of a node: `NODE/ID`. */
 export const UNDELETED_FROM = 'skein.dev/undeleted-from';

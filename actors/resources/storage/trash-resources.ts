@@ -24,7 +24,9 @@ import { spreadOf } from '../../objects/federation/charter.ts';
 import { zonesWithVolume } from '../../objects/federation/claim-zones.ts';
 import { memberOfNode } from '../../objects/node-member.ts';
 import type { Objects } from '../../objects/objects.ts';
-import { GEO_PROVISIONER } from '../../objects/storage/geo-volumes.ts';
+import { isEnding } from '../../objects/finalizers.ts';
+import { GEO_PROVISIONER, isStandby } from '../../objects/storage/geo-volumes.ts';
+import { isBoundTo, nodeOfLocalVolume } from '../../objects/storage/volume-claims.ts';
 import { REPLICATED_PROVISIONER } from '../../objects/storage/replicated-volumes.ts';
 import {
   keepSecondsOf,
@@ -32,7 +34,12 @@ import {
   trashSettings,
   trashSettingsRecord,
 } from '../../objects/storage/trash-settings.ts';
-import { undeletedVolumeName } from '../../objects/storage/volume-trash.ts';
+import {
+  DELETED_VOLUMES,
+  undeletedFrom,
+  undeletedVolumeName,
+  VOLUME_UNDELETIONS,
+} from '../../objects/storage/volume-trash.ts';
 import type { TrashEntry, VolumeOrigin } from '../../objects/storage/volume-trash.ts';
 import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
 import { parseSpec, zoneSettings } from '../zone-settings.ts';
@@ -74,6 +81,12 @@ export interface DeletedVolumeList {
   readonly items: readonly DeletedVolume[];
   /** The nodes whose trash is unknown. */
   readonly unknown: readonly { readonly node: string; readonly why: string }[];
+  /** The volumes that have no claim in this zone, and have not reached the trash. `claim` is NAMESPACE/NAME. */
+  readonly pending: readonly {
+    readonly claim: string;
+    readonly node: string;
+    readonly isStandby: boolean;
+  }[];
 }
 
 /** An object of kind VolumeUndeletion in skein.dev/v1. It has the name of its claim. */
@@ -120,9 +133,38 @@ async function askNode(
   );
 }
 
+const ANYTHING = { verb: '*', group: '*', resource: '*', subresource: '', namespace: '', name: '' };
+
+/** Anybody else who gets here is an administrator of another zone. */
+const isOwnAdministrator = ({ may }: ExtraRequest): boolean => may(ANYTHING);
+
+const mayCreateClaims = ({ may }: ExtraRequest, namespace: string): boolean =>
+  may({ ...ANYTHING, verb: 'create', group: '', resource: 'persistentvolumeclaims', namespace });
+
+const mayUse = (request: ExtraRequest, { origin }: TrashEntry): boolean =>
+  isOwnAdministrator(request) ||
+  request.user.groups.some((group) => origin?.administrators?.includes(group));
+
+function pendingVolumes(
+  view: Objects['view'],
+  request: ExtraRequest,
+): DeletedVolumeList['pending'] {
+  return view.list('PersistentVolume').flatMap((volume) => {
+    const node = nodeOfLocalVolume(volume);
+    const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
+    const claim = view.get('PersistentVolumeClaim', namespace, name);
+    const hasClaim = claim !== undefined && isBoundTo(volume, claim) && !isEnding(claim);
+    const isAwaitingClaim = volume.status?.phase === 'Available' && undeletedFrom(volume);
+    const stays = volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' || isAwaitingClaim;
+    if (node === undefined || hasClaim || stays || !mayCreateClaims(request, namespace)) return [];
+    return { claim: `${namespace}/${name}`, node, isStandby: isStandby(volume) };
+  });
+}
+
 /** `name` is that of a DeletedVolume. */
 async function findCopy(
   deps: TrashDependencies,
+  request: ExtraRequest,
   name: string,
 ): Promise<Result<{ readonly node: string; readonly entry: TrashEntry }>> {
   const [, id, node = ''] = /^([^.]+)\.(.+)$/.exec(name) ?? [];
@@ -135,7 +177,7 @@ async function findCopy(
     return failed(
       new SkeinError('unavailable', `the trash of ${node} is unknown: ${entries.error.message}`),
     );
-  const entry = entries.value.find((one) => one.id === id);
+  const entry = entries.value.find((one) => one.id === id && mayUse(request, one));
   return entry === undefined ? missing : ok({ node, entry });
 }
 
@@ -172,34 +214,42 @@ function deletedVolumes(deps: TrashDependencies): ExtraResource {
       },
     };
   };
-  const list = async (): Promise<DeletedVolumeList> => {
+  const list = async (request: ExtraRequest): Promise<DeletedVolumeList> => {
+    // Read first: a volume is deleted after its data has reached the trash, so it is in one of the two lists.
+    const pending = pendingVolumes(deps.objects.view, request);
     const nodes = deps.objects.view.list('Node').map(({ metadata }) => metadata.name);
     const responses = await mapConcurrently(nodes, REQUESTS_LIMIT, async (node) => ({
       node,
       entries: await askNode(deps, node),
     }));
     const found = responses.flatMap(({ node, entries }) =>
-      entries.ok ? entries.value.map((entry) => objectOf(node, entry)) : [],
+      (entries.ok ? entries.value : [])
+        .filter((entry) => mayUse(request, entry))
+        .map((entry) => objectOf(node, entry)),
     );
     return {
       items: found.filter(({ status }) => status.hasData || status.undeletingAs !== undefined),
+      pending,
       unknown: responses.flatMap(({ node, entries }) =>
         entries.ok ? [] : [{ node, why: entries.error.message }],
       ),
     };
   };
   return {
-    plural: 'deletedvolumes',
+    plural: DELETED_VOLUMES,
     singular: 'deletedvolume',
     kind,
     description:
-      'The copies of deleted volumes that the nodes keep in their trash, each named `ID.NODE`. A list has the field ' +
-      '`unknown`, with the nodes that did not respond. A delete erases the copy. Only for administrators.',
+      'The copies of deleted volumes that the nodes keep in their trash, each named `ID.NODE`. A list also has ' +
+      '`unknown`, the nodes that did not respond, and `pending`, the volumes without a claim that are not in the ' +
+      'trash. A delete erases the copy. Only for administrators; those of another zone get the copies of the ' +
+      'namespaces that they managed.',
     verbs: ['get', 'list', 'delete'],
-    handler: async ({ verb, name, query }) => {
+    handler: async (request) => {
+      const { verb, name, query } = request;
       if (verb === 'list')
-        return reply({ kind: `${kind}List`, apiVersion, metadata: {}, ...(await list()) });
-      const found = await findCopy(deps, name);
+        return reply({ kind: `${kind}List`, apiVersion, metadata: {}, ...(await list(request)) });
+      const found = await findCopy(deps, request, name);
       if (!found.ok) return found;
       const { node, entry } = found.value;
       if (verb === 'get' || query.has('dryRun')) return reply(objectOf(node, entry));
@@ -230,7 +280,7 @@ function volumeUndeletions(deps: TrashDependencies): ExtraResource {
   const undelete: ExtraResource['handler'] = async (request) => {
     const spec = parseSpec(undeletionSpec, request);
     if (!spec.ok) return spec;
-    const found = await findCopy(deps, spec.value.copy);
+    const found = await findCopy(deps, request, spec.value.copy);
     if (!found.ok) return found;
     const current = await store.barrier(BARRIER_TIMEOUT_MS);
     if (!current.ok) return current;
@@ -264,7 +314,7 @@ function volumeUndeletions(deps: TrashDependencies): ExtraResource {
 
   return {
     namespaced: true,
-    plural: 'volumeundeletions',
+    plural: VOLUME_UNDELETIONS,
     singular: 'volumeundeletion',
     kind,
     description:
@@ -275,6 +325,8 @@ function volumeUndeletions(deps: TrashDependencies): ExtraResource {
     verbs: ['get', 'create'],
     handler: (request) => {
       const { verb, namespace, name } = request;
+      if (!mayCreateClaims(request, namespace))
+        return refuse('forbidden', `you may not create claims in namespace ${namespace}`);
       if (verb === 'create') return undelete(request);
       const claim = view.get('PersistentVolumeClaim', namespace, name);
       if (claim === undefined)
@@ -285,9 +337,10 @@ function volumeUndeletions(deps: TrashDependencies): ExtraResource {
   };
 }
 
-/** The leader checks a user's write against the action that it names. */
-function creatingVolume({ behalf }: ExtraRequest): ExtraRequest['behalf'] {
-  if (behalf.type !== 'user') return behalf;
+/** A leader of an earlier release does not know that an undeletion creates a volume, but lets an administrator do so. */
+function creatingVolume(request: ExtraRequest): ExtraRequest['behalf'] {
+  const { behalf } = request;
+  if (behalf.type !== 'user' || !isOwnAdministrator(request)) return behalf;
   const action = { ...behalf.action, group: '', resource: 'persistentvolumes', namespace: '' };
   return { ...behalf, action };
 }

@@ -18,7 +18,7 @@ import {
   withoutDirectory,
 } from '../../../objects/storage/volume-claims.ts';
 import { undeletedFrom } from '../../../objects/storage/volume-trash.ts';
-import { originOf } from '../trash/volume-origin.ts';
+import { originOf, watchAdministrators } from '../trash/volume-origin.ts';
 import {
   provisionedVolume,
   reclaimPolicyOf,
@@ -65,7 +65,10 @@ export function localProvisioner(args: LocalProvisionerArgs): QueueDefinition {
           enqueue(keyOf(kind, metadata.namespace, metadata.name));
       }
       enqueue(SWEEP);
-      return [view.watch(kinds, (change) => keysOf(change).forEach(enqueue))];
+      return [
+        view.watch(kinds, (change) => keysOf(change).forEach(enqueue)),
+        watchAdministrators(view, (name) => enqueue(keyOf('PersistentVolume', '', name))),
+      ];
     },
     step: async (key, { clock, random, log }) => {
       const done = await reconcile(state, key, { nowMs: clock.wallMs(), random });

@@ -10,7 +10,7 @@ import {
   VOLUME_REPLICAS_PREFIX,
 } from '../../../objects/storage/volume-replicas.ts';
 import type { VolumeTrash } from '../../../objects/storage/volume-trash.ts';
-import { originOf } from './volume-origin.ts';
+import { originOf, watchAdministrators } from './volume-origin.ts';
 
 const RETRY_MS = 10_000;
 
@@ -36,6 +36,7 @@ export const replicaOrigins = ({
           events.forEach(({ kv }) => enqueue(kv.key.slice(VOLUME_REPLICAS_PREFIX.length))),
         skipped: enqueueAll,
       }),
+      watchAdministrators(view, enqueue),
       view.watch(['PersistentVolume', 'PersistentVolumeClaim'], ({ kind, key, object }) => {
         const claim = object as Stored<'PersistentVolumeClaim'> | undefined;
         enqueue(kind === 'PersistentVolume' ? key.name : (claim?.spec?.volumeName ?? ''));

@@ -1,12 +1,18 @@
-// Describes what a live volume is for, so that its record in the trash can give it a claim again. Pure.
+// Describes what a live volume is for, so that its record in the trash can give it a claim again.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
-import { spreadOf } from '../../../objects/federation/charter.ts';
+import { charterOf, spreadOf } from '../../../objects/federation/charter.ts';
 import { CLAIM_ZONES } from '../../../objects/federation/claim-zones.ts';
 import { REPLACES_VOLUME } from '../../../objects/federation/primary-record.ts';
 import { isEphemeral } from '../../../objects/federation/volume-reports.ts';
+import {
+  ADMINISTRATORS_BINDING,
+  administratorsOf,
+  isZoneAdministrator,
+} from '../../../objects/federation/zone-administrators.ts';
+import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { isBoundTo, storageClassOf } from '../../../objects/storage/volume-claims.ts';
 import { NEW_VOLUME_OF, OLD_VOLUME_OF } from '../../../objects/storage/volume-moves.ts';
@@ -36,6 +42,32 @@ function detailsOf(claim: Stored<'PersistentVolumeClaim'>): NonNullable<VolumeOr
   };
 }
 
+/** Nothing while the namespace is being deleted, which removes its Placement and RoleBindings in any order. */
+function spreadFields(
+  view: Pick<ObjectView, 'get'>,
+  records: Pick<StoreView, 'get'>,
+  namespace: string,
+): Pick<VolumeOrigin, 'spreadOver' | 'administrators'> {
+  const spread = spreadOf(records, namespace);
+  const object = view.get('Namespace', '', namespace);
+  if (spread === undefined || object === undefined || isEnding(object)) return {};
+  const administrators = Object.keys(charterOf(records)?.zones ?? {})
+    .filter((zone) => isZoneAdministrator(view, namespace, zone))
+    .map(administratorsOf);
+  return { spreadOver: [...(spread.zones ?? [])], administrators };
+}
+
+/** Reports the volumes whose origin changes with the administrators of their namespace. */
+export const watchAdministrators = (
+  view: Pick<ObjectView, 'list' | 'watch'>,
+  changed: (volume: string) => void,
+): (() => void) =>
+  view.watch(['RoleBinding'], ({ key, object }) => {
+    if (key.name !== ADMINISTRATORS_BINDING || object === undefined) return;
+    for (const { metadata, spec } of view.list('PersistentVolume'))
+      if (spec?.claimRef?.namespace === key.namespace) changed(metadata.name);
+  });
+
 /** Undefined for a volume that names no claim. What is no longer known is left out, so that it stays as it was stored. */
 export function originOf(
   view: Pick<ObjectView, 'get'>,
@@ -46,7 +78,6 @@ export function originOf(
   const { namespace, name } = claimRef ?? {};
   if (namespace === undefined || name === undefined) return undefined;
   const claim = view.get('PersistentVolumeClaim', namespace, name);
-  const spread = spreadOf(records, namespace);
   return {
     namespace,
     claim: name,
@@ -54,6 +85,6 @@ export function originOf(
     storage: capacity?.['storage'] ?? '0',
     accessModes,
     ...(claim !== undefined && isBoundTo(volume, claim) && { details: detailsOf(claim) }),
-    ...(spread !== undefined && { spreadOver: [...(spread.zones ?? [])] }),
+    ...spreadFields(view, records, namespace),
   };
 }
