@@ -5,7 +5,7 @@ import { formatTable } from '../output/table.ts';
 import { eachOf, namespaceFlag, type Command, type Invocation } from '../shell/command.ts';
 import { confirm } from '../shell/confirmation.ts';
 import { agoText, parseSeconds } from '../shell/durations.ts';
-import { EXIT, refused, wrongUsage } from '../shell/failure.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
 import {
   askZones,
   claimOfCopy,
@@ -57,7 +57,7 @@ function periodText(zone: string, { spec: { keepSeconds } }: TrashSettings): str
     : `${subject} keep deleted volumes for ${durationText(keepSeconds)}, while their disks have space.\n`;
 }
 
-async function setPeriod(invocation: Invocation): Promise<number> {
+async function setPeriod(invocation: Invocation): Promise<void> {
   const { args, terminal, command } = invocation;
   if (args.text('namespace') !== undefined)
     throw wrongUsage('--keep applies to all namespaces: leave -n out.', command.name);
@@ -68,7 +68,8 @@ async function setPeriod(invocation: Invocation): Promise<number> {
   );
   for (const { zone, value } of results) terminal.out(periodText(zone, value));
   for (const failure of failures) terminal.err(`Nothing was changed in ${failure}\n`);
-  return failures.length > 0 ? EXIT.refused : EXIT.done;
+  if (failures.length > 0)
+    throw refused('Run this command as an administrator of those zones, too.');
 }
 
 function rowOf(copy: Copy): readonly string[] {

@@ -54,7 +54,7 @@ describe('volumes at a real peer', function () {
   const count = async (path: string): Promise<number> =>
     (await zone.at('one').json<ApiList>({ path })).items.length;
 
-  it('tell a pod its settings, and the change of them; keep its data for the next pod, and not for longer than its claim', async () => {
+  it('tell a pod its settings, and the change of them; keep its data for the next pod, and remove its volume with its claim', async () => {
     const settings = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' } };
     await apply({ ...settings, data: { colour: 'red' } });
     await apply({
@@ -106,5 +106,26 @@ describe('volumes at a real peer', function () {
       () => count('/api/v1/persistentvolumes'),
       (volumes) => volumes === 0,
     );
+  });
+
+  it('stay in the trash through a restart, until they are undeleted or purged', async () => {
+    const skein = (...words: readonly string[]) => zone.skein('one', words);
+    await zone.kill('one');
+    await zone.start('one');
+    assert.match((await insist(() => skein('volumes'))).err, /deleted data of default\/data/);
+
+    const undeleted = await skein('volumes', 'undelete', 'data');
+    assert.equal(undeleted.code, 0, undeleted.err);
+    await apply(follower('third', 'cat $SKEIN_ROOT/data/left; sleep 1000'));
+    await eventually(
+      () => logs('third'),
+      (text) => text === 'kept\n',
+    );
+    assert.match((await skein('volumes', 'undelete', 'data')).err, /exists.* --as /);
+
+    await erase('pod/third');
+    await erase('persistentvolumeclaim/data');
+    await insist(() => skein('volumes', 'purge', 'data', '--yes'));
+    assert.equal(await count('/apis/skein.dev/v1/deletedvolumes'), 0);
   });
 });

@@ -15,10 +15,11 @@ const devices = createDrbdDevices({
   address: () => address,
 });
 
-type Call = Exclude<keyof ReplicaDevices, 'address' | 'trash'> | 'run';
+type Call = Exclude<keyof ReplicaDevices, 'address'> | 'run';
 
 const calls: Readonly<Record<Call, (...words: never[]) => Promise<unknown>>> = {
   ...devices,
+  trash: devices.trash.list,
   run,
 };
 

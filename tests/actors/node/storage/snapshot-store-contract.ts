@@ -1,9 +1,11 @@
 // The contract of the snapshot store, which the Btrfs adapter and the simulated one both pass.
 
 import { deepEqual, equal, ok, rejects } from 'node:assert/strict';
+import { snapshotName } from '../../../../actors/objects/storage/geo-protocol.ts';
 import { reservedBytes } from '../../../../actors/objects/storage/geo-volumes.ts';
 import type { SnapshotStore } from '../../../../actors/objects/storage/snapshot-store.ts';
 import { unwrap, type Result } from '../../../../runtime/index.ts';
+import { trashContract } from './trash/trash-contract.ts';
 
 export interface StoreMachine {
   readonly store: SnapshotStore;
@@ -76,6 +78,44 @@ export function snapshotStoreContract(createMachine: () => StoreMachine): void {
     for (const _ of [1, 2]) unwrap(await store.remove(ID));
     deepEqual(unwrap(await store.list()), []);
     equal(codeOf(await store.inspect(ID)), 'not-found');
+    deepEqual(unwrap(await store.trash.list()), [], 'an empty volume skips the trash');
+  });
+
+  trashContract(() => {
+    const { restart, write, read } = createMachine();
+    const store = restart();
+    return {
+      trash: () => restart().trash,
+      fill: async (id) => {
+        unwrap(await store.create(id, MIB));
+        unwrap(await store.createLive(id, 0));
+        write(store.livePath(id, 0), 1);
+      },
+      hasData: async (id) =>
+        (await store.inspect(id)).ok && String(read(store.livePath(id, 0))) === '1',
+      remove: store.remove,
+      undelete: store.undelete,
+    };
+  });
+
+  it("undeletes a primary with its last writes, and a standby with its snapshot's", async () => {
+    const one = await primary();
+    const two = await standby();
+    const name = snapshotName(0, 1_234);
+    one.write(one.store.livePath(ID, 0), 1);
+    unwrap(await one.store.takeSnapshot(ID, 0, name));
+    await ship(one, two, name);
+    one.write(one.store.livePath(ID, 0), 2);
+    const undeleted = async ({ store, read }: StoreMachine) => {
+      unwrap(await store.remove(ID));
+      deepEqual(unwrap(await store.list()), []);
+      const [entry] = unwrap(await store.trash.list());
+      unwrap(await store.undelete(entry!.id, 'pvc-2'));
+      const { snapshots } = unwrap(await store.inspect('pvc-2'));
+      return [entry?.snapshotMs, snapshots, read(store.livePath('pvc-2', 0))];
+    };
+    deepEqual(await undeleted(one), [undefined, [], [1, 2]]);
+    deepEqual(await undeleted(two), [1_234, [], [1]]);
   });
 
   it('keeps trees and snapshots over a restart and a repeated call, and copies a tree', async () => {

@@ -11,9 +11,11 @@ import {
   currentNodes,
   nodesWithReplicas,
   REPLICATED,
+  REPLICATED_PROVISIONER,
 } from '../../../../actors/objects/storage/replicated-volumes.ts';
 import { allVolumeReplicas } from '../../../../actors/objects/storage/volume-replicas.ts';
-import { createSeededRandom, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { planUndeletion } from '../../../../actors/resources/storage/undelete-request.ts';
+import { createSeededRandom, failed, ok, SkeinError, unwrap } from '../../../../runtime/index.ts';
 import type { ActorRef } from '../../../../runtime/index.ts';
 import { createSimulatedCopies } from '../../../simulation/simulated-replicas.ts';
 import type { SimulatedCopies } from '../../../simulation/simulated-replicas.ts';
@@ -127,6 +129,32 @@ async function createReplicatedCluster(
 const replicated = testClaim('data', '1Gi', { storageClassName: 'replicated' });
 
 describe('a replicated volume', () => {
+  it('comes back from the trash of one machine, waits for its claim, and gets a second replica', async () => {
+    const cluster = await createReplicatedCluster(1, ['one', 'two', 'three']);
+    const { objects, store } = cluster.eye();
+    await cluster.run(10_000);
+    const record = { volume: 'pvc-1', deletedMs: 0, keptMs: 0, leastBytes: 2 ** 30 };
+    const entry = {
+      ...record,
+      id: '000000000a',
+      provisioner: REPLICATED_PROVISIONER,
+      directory: '',
+      hasData: true,
+    };
+    const request = { node: 'two', entry, namespace: 'default', claim: 'data' };
+    const volume = unwrap(planUndeletion(objects.view, store.view, request))!;
+    await cluster.create('PersistentVolume', {
+      ...volume,
+      metadata: { ...volume.metadata, uid: 'pv' },
+    });
+    const replicas = () => [...allVolumeReplicas(store.view).values()][0]?.replicas;
+    await cluster.until('both replicas are current', () => replicas()?.current.length === 2);
+    assert.deepEqual([replicas()?.copies[0]?.node, replicas()?.isFormatted], ['two', true]);
+    await cluster.create('PersistentVolumeClaim', replicated);
+    await cluster.until('it is bound', () => cluster.claim('data')?.status?.phase === 'Bound');
+    assert.equal(cluster.claim('data')?.spec?.volumeName, volume.metadata?.name);
+  });
+
   it('fails over to its second machine without data loss, and gets a third one after ten minutes', async () => {
     const cluster = await createReplicatedCluster(1, ['one', 'two', 'three', 'four']);
     const { copies } = cluster;

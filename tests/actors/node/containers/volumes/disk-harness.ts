@@ -44,6 +44,7 @@ export function makeDiskHarness(isMounted = true): DiskHarness {
     reopen,
     close: async () => {
       for (const uid of valueOf(await disk.pods())) valueOf(await disk.remove(uid));
+      for (const { id } of valueOf(await disk.trash.list())) valueOf(await disk.trash.erase(id));
       await disk.close();
       assert.deepEqual(await mountsBelow(outside), []);
       assert.ok(!existsSync(directory), 'the disk leaves an empty directory');

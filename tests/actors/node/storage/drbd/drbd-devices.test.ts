@@ -1,5 +1,5 @@
-// Volume replicas on two kernels: they connect, grow while in use, are copied at one point in time, and are removed
-// without a trace.
+// Volume replicas on two kernels: they connect, grow while in use, are copied at one point in time, and come back
+// from the trash.
 
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
@@ -20,6 +20,11 @@ import type {
   DeviceStep,
 } from '../../../../../actors/node/storage/drbd/replica-devices.ts';
 import type { Device } from '../../../../../actors/node/storage/drbd/device.ts';
+import { fileBytes } from '../../../../../actors/node/storage/drbd/drbd-commands.ts';
+import {
+  trashSource,
+  type TrashEntry,
+} from '../../../../../actors/objects/storage/volume-trash.ts';
 import { kernelTrouble, openKernelNetwork } from '../../../../e2e/kernels/kernel-network.ts';
 import type { KernelNetwork } from '../../../../e2e/kernels/kernel-network.ts';
 import { HANG_MS } from '../../../../timeouts.ts';
@@ -40,6 +45,7 @@ interface Machine {
   readonly ask: <T>(call: string, ...words: readonly unknown[]) => Promise<T>;
   readonly act: (place: LocalReplica, step: DeviceStep) => Promise<void>;
   readonly inspect: () => Promise<Seen>;
+  readonly trash: () => Promise<readonly TrashEntry[]>;
   readonly run: (...words: readonly string[]) => Promise<string>;
 }
 
@@ -92,6 +98,7 @@ function openMachine(network: KernelNetwork, directory: string, number: number):
     address,
     ask,
     inspect: () => insist('inspect'),
+    trash: () => insist('trash'),
     act: (where, step) => insist('act', where, step),
     run: (...line) => insist('run', ...line),
   };
@@ -107,6 +114,7 @@ describe('volume replicas on separate kernels', function () {
     sizeBytes: 64 * MEBIBYTE,
     secret: 's'.repeat(32),
   };
+  const undeleted = { ...place, volume: 'undeleted', number: 5, sizeBytes: 128 * MEBIBYTE };
   let network: KernelNetwork;
   let [ada, bob]: [Machine, Machine] = [] as never;
 
@@ -214,9 +222,31 @@ describe('volume replicas on separate kernels', function () {
     assert.match((await device(ada, 3))!.disk, /UpToDate|Consistent/);
   });
 
-  it('leave no device, no file and no loop behind', async () => {
-    await bob.act({ ...place, volume: 'copy', number: 4 }, { type: 'unmount' });
-    for (const where of [place, { ...place, volume: 'copy', number: 4 }]) {
+  it('go to the trash, from which either replica becomes a new volume with two replicas', async () => {
+    const copy = { ...place, volume: 'copy', number: 4, sizeBytes: 128 * MEBIBYTE };
+    for (const type of ['unmount', 'demote'] as const) await bob.act(copy, { type });
+    await both((own) => own.act(copy, { type: 'remove' }));
+    const [entry, ...others] = await ada.trash();
+    assert.deepEqual([entry?.volume, others], ['copy', []]);
+    assert.ok(
+      entry!.leastBytes! <= copy.sizeBytes &&
+        fileBytes(entry!.leastBytes!) === fileBytes(copy.sizeBytes),
+    );
+    await ada.act(undeleted, { type: 'clone', id: 'd', from: trashSource(entry!.id) });
+    await bob.act(undeleted, { type: 'make', id: 'e' });
+    await ada.act(undeleted, { type: 'attach', id: 'd' });
+    await bob.act(undeleted, { type: 'attach', id: 'e' });
+    await ada.act(undeleted, { type: 'connect', to: bob.address, isBehind: false, isOnly: true });
+    await bob.act(undeleted, { type: 'connect', to: ada.address, isBehind: true, isOnly: false });
+    await until(bob, 5, ({ disk, otherDisk }) => disk === 'UpToDate' && otherDisk === 'UpToDate');
+    await bob.act(undeleted, { type: 'promote', isAlone: false });
+    await bob.act(undeleted, { type: 'mount' });
+    assert.equal(await bob.run('cat', '/run/skein/replicated/undeleted/data/file'), 'kept\n');
+  });
+
+  it('leave no device, no live file and no loop behind', async () => {
+    await bob.act(undeleted, { type: 'unmount' });
+    for (const where of [place, undeleted]) {
       await both((own) => own.act(where, { type: 'remove' }));
     }
     for (const machine of [ada, bob]) {
