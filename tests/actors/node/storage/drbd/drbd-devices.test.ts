@@ -222,7 +222,7 @@ describe('volume replicas on separate kernels', function () {
     assert.match((await device(ada, 3))!.disk, /UpToDate|Consistent/);
   });
 
-  it('go to the trash, from which either replica becomes a new volume with two replicas', async () => {
+  it('go to the trash, from which a replica becomes a new volume with two replicas', async () => {
     const copy = { ...place, volume: 'copy', number: 4, sizeBytes: 128 * MEBIBYTE };
     for (const type of ['unmount', 'demote'] as const) await bob.act(copy, { type });
     await both((own) => own.act(copy, { type: 'remove' }));
