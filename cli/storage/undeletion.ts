@@ -5,14 +5,14 @@
 // The claim comes last, so that it never exists without its data.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
+import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { DeletedVolume, VolumeUndeletion } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import type { ApiObject } from '../client/watch.ts';
 import { spreadCommand } from '../commands/spread.ts';
 import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
-import { alreadyExists, isForbidden, isNotFound, refused } from '../shell/failure.ts';
+import { alreadyExists, isConflict, isForbidden, isNotFound, refused } from '../shell/failure.ts';
 import {
   copyText,
   copyWithId,
@@ -63,6 +63,12 @@ const find = <T = ApiObject>(client: Client, path: string): Promise<T | undefine
 async function create(client: Client, path: string, body: object): Promise<void> {
   await client.json({ method: 'POST', path, body }).catch((error: unknown) => {
     if (!alreadyExists(error)) throw error;
+  });
+}
+
+async function remove(client: Client, path: string, body?: object): Promise<void> {
+  await client.json({ method: 'DELETE', path, body }).catch((error: unknown) => {
+    if (!isNotFound(error) && !isConflict(error)) throw error;
   });
 }
 
@@ -214,6 +220,39 @@ export function undeletedClaim(
   };
 }
 
+/**
+ * A pod is marked as a single writer when it is created, and only if its claim exists. Without the mark it is not
+ * fenced, or never starts. Pure.
+ */
+export const lacksWriterMark = ({ metadata, spec, status }: Pod, claim: string): boolean =>
+  status?.phase === 'Pending' &&
+  metadata?.annotations?.['skein.dev/single-writer'] === undefined &&
+  (spec?.volumes ?? []).some(
+    ({ persistentVolumeClaim: source }) => source?.claimName === claim && source.readOnly !== true,
+  );
+
+/** Has controllers replace the pods that have waited for the claim since before it existed. */
+async function replaceWaitingPods(
+  { terminal }: Invocation,
+  client: Client,
+  { namespace, name: claim }: UndeleteOptions,
+): Promise<void> {
+  const path = `${namespacePath(namespace)}/pods`;
+  const { items } = await client.json<{ readonly items: readonly Pod[] }>({
+    path,
+    isOfOwnZone: true,
+  });
+  for (const { metadata } of items.filter((pod) => lacksWriterMark(pod, claim))) {
+    const { name, uid, ownerReferences = [] } = metadata!;
+    if (ownerReferences.some(({ controller }) => controller === true))
+      await remove(client, `${path}/${name}`, { preconditions: { uid } });
+    else
+      terminal.err(
+        `Warning: pod ${name} is older than the claim, so it cannot be fenced: create it again\n`,
+      );
+  }
+}
+
 /** Resolves with the copy that the claim is bound to. */
 export async function undeleteVolume(
   invocation: Invocation,
@@ -271,6 +310,7 @@ export async function undeleteVolume(
       ? undefined
       : `the claim is not bound: see skein why pvc/${name} -n ${namespace}`;
   });
+  if (copy.status.role !== 'volume') await replaceWaitingPods(invocation, holder, options);
 
   if (isSpread) {
     for (const { zone, client } of trash.zones) {
@@ -290,8 +330,6 @@ export async function undeleteVolume(
       body: { metadata: { annotations: { [CLAIM_ZONES]: null } } },
     });
   }
-  await holder.json({ method: 'DELETE', path: pathOfCopy(copy) }).catch((error: unknown) => {
-    if (!isNotFound(error)) throw error;
-  });
+  await remove(holder, pathOfCopy(copy));
   return copy;
 }
