@@ -21,7 +21,9 @@ import type {
   MachineReplicas,
 } from './replica-devices.ts';
 import {
+  BEGUN,
   claimMachine,
+  discardFile,
   listReplicaFiles,
   freeLoops,
   inOrder,
@@ -44,7 +46,6 @@ import {
   FENCE_PROGRAM,
   fileBytes,
   GROWING,
-  leastSizeBytes,
   minorOf,
   numberOf,
   connectionIn,
@@ -61,9 +62,6 @@ const UNKNOWN_RESOURCE = '(158)';
 /** The timeout to create or grow a file system, or to mount it after a power failure. Large volumes take long. */
 const FORMAT_TIMEOUT_MS = 50_000;
 const CONNECT_TIMEOUT_MS = 12_000;
-
-/** In place of the id of a replica whose file is not complete yet. */
-const BEGUN = 'begun';
 
 const NOTHING: Promise<Result<unknown>> = Promise.resolve(ok(undefined));
 
@@ -164,14 +162,6 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     );
   };
 
-  const discard = async ({ id, volume, path }: ReplicaFile): Promise<Result<unknown>> => {
-    if (id === BEGUN) return removeFile(path);
-    const freed = await freeLoops(path);
-    if (freed.ok)
-      await trash.put(volume, path, { leastBytes: leastSizeBytes(statSync(path).size) });
-    return freed;
-  };
-
   const remove = (replica: LocalReplica): Promise<Result<unknown>> => {
     const files = listReplicaFiles(directory).filter(({ number }) => number === replica.number);
     // If this machine was down for long, the device number may now belong to a newer volume.
@@ -179,7 +169,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     return inOrder(
       () => unmount(replica),
       () => (isOurs ? down(replica) : NOTHING),
-      ...filesOf(replica).map((file) => () => discard(file)),
+      ...filesOf(replica).map((file) => () => discardFile(file, trash)),
       async () => ok(await rm(growing(replica), { force: true })),
     );
   };

@@ -6,6 +6,8 @@ import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { REPLICATED_MOUNTS } from '../../../objects/storage/replicated-volumes.ts';
+import type { TrashDirectory } from '../../containers/volumes/disk/trash-directory.ts';
+import { leastSizeBytes } from './drbd-commands.ts';
 import { runStepCommand } from './step-command.ts';
 
 /** The timeout for one command. A step runs a few of them. */
@@ -31,6 +33,9 @@ export interface ReplicaFile {
   readonly volume: string;
   readonly path: string;
 }
+
+/** In place of the id of a replica whose file is not complete yet. */
+export const BEGUN = 'begun';
 
 /** NUMBER.ID.VOLUME */
 const FILE = /^(\d+)\.([0-9a-z-]+)\.(.+)$/;
@@ -69,6 +74,17 @@ export async function freeLoops(file: string): Promise<Result<unknown>> {
 export async function removeFile(file: string): Promise<Result<unknown>> {
   const freed = await freeLoops(file);
   if (freed.ok) await rm(file, { force: true });
+  return freed;
+}
+
+/** Moves a replica's file into the trash. An incomplete file is erased. */
+export async function discardFile(
+  { id, volume, path }: ReplicaFile,
+  trash: TrashDirectory,
+): Promise<Result<unknown>> {
+  if (id === BEGUN) return removeFile(path);
+  const freed = await freeLoops(path);
+  if (freed.ok) await trash.put(volume, path, { leastBytes: leastSizeBytes(statSync(path).size) });
   return freed;
 }
 
