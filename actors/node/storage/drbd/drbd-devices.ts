@@ -35,6 +35,7 @@ import {
   resizeFile,
   run,
   preallocate,
+  supportsReflinks,
   type ReplicaFile,
 } from './replica-files.ts';
 import { parseDevices } from './device.ts';
@@ -356,15 +357,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     address,
     missing,
     trash: trash.port,
-    canClone: async () => {
-      const [from, to] = ['.clone-from', '.clone-to'].map((name) => join(directory, name));
-      try {
-        await writeFile(from!, Buffer.alloc(4_096, 1));
-        return (await run('cp', '--reflink=always', from!, to!)).ok;
-      } finally {
-        for (const path of [from!, to!]) await rm(path, { force: true });
-      }
-    },
+    canClone: () => supportsReflinks(directory),
     inspect: async () => {
       try {
         const devices = new Map(

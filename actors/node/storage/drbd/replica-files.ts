@@ -1,7 +1,7 @@
 // Adapter: the backing files of volume replicas, their loop devices, and their mount points.
 
 import { readdirSync, statSync } from 'node:fs';
-import { readFile, rm, statfs } from 'node:fs/promises';
+import { readFile, rm, statfs, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
@@ -110,6 +110,17 @@ export async function resizeFile(file: string, bytes: number): Promise<Result<un
       return loop.ok ? run('losetup', '--set-capacity', loop.value) : loop;
     },
   );
+}
+
+/** Whether the directory's file system can make a point-in-time copy of a file. */
+export async function supportsReflinks(directory: string): Promise<boolean> {
+  const [from, to] = ['.clone-from', '.clone-to'].map((name) => join(directory, name));
+  try {
+    await writeFile(from!, Buffer.alloc(4_096, 1));
+    return (await run('cp', '--reflink=always', from!, to!)).ok;
+  } finally {
+    for (const path of [from!, to!]) await rm(path, { force: true });
+  }
 }
 
 /** A replicated volume's mount point. The pods' users can traverse all of its parent directories. */
