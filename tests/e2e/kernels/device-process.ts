@@ -19,6 +19,7 @@ type Call = Exclude<keyof ReplicaDevices, 'address'> | 'run';
 
 const calls: Readonly<Record<Call, (...words: never[]) => Promise<unknown>>> = {
   ...devices,
+  trash: devices.trash.list,
   run,
 };
 

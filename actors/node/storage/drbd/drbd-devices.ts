@@ -8,7 +8,12 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
-import { replicatedPath } from '../../../objects/storage/replicated-volumes.ts';
+import {
+  REPLICATED_PROVISIONER,
+  replicatedPath,
+} from '../../../objects/storage/replicated-volumes.ts';
+import { idOfTrashSource } from '../../../objects/storage/volume-trash.ts';
+import { createTrashDirectory } from '../../containers/volumes/disk/trash-directory.ts';
 import type {
   ReplicaDevices,
   LocalReplica,
@@ -16,7 +21,9 @@ import type {
   MachineReplicas,
 } from './replica-devices.ts';
 import {
+  BEGUN,
   claimMachine,
+  discardFile,
   listReplicaFiles,
   freeLoops,
   inOrder,
@@ -28,6 +35,8 @@ import {
   resizeFile,
   run,
   preallocate,
+  supportsReflinks,
+  type ReplicaFile,
 } from './replica-files.ts';
 import { parseDevices } from './device.ts';
 import { DRBDSETUP_PATHS, missingForDrbd, STATE } from './drbd-requirements.ts';
@@ -67,6 +76,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
   const helper = join(directory, 'fence-peer');
   /** The connection of each device, as far as this run has read or set it. */
   const connections = new Map<number, ConnectionEnds>();
+  const trash = createTrashDirectory(directory, REPLICATED_PROVISIONER);
   let isClaimed = false;
 
   const setup = (...args: readonly string[]): Promise<Result<string>> =>
@@ -76,8 +86,8 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
   /** The file that records a replica's size before it began to grow. */
   const growing = (replica: LocalReplica): string =>
     join(directory, `${resourceOf(replica)}${GROWING}`);
-  const filesOf = ({ volume }: LocalReplica): readonly string[] =>
-    listReplicaFiles(directory).flatMap((one) => (one.volume === volume ? [one.path] : []));
+  const filesOf = ({ volume }: LocalReplica): readonly ReplicaFile[] =>
+    listReplicaFiles(directory).filter((file) => file.volume === volume);
 
   const down = async (replica: LocalReplica): Promise<Result<unknown>> => {
     connections.delete(replica.number);
@@ -160,16 +170,17 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     return inOrder(
       () => unmount(replica),
       () => (isOurs ? down(replica) : NOTHING),
-      ...filesOf(replica).map((file) => () => removeFile(file)),
+      ...filesOf(replica).map((file) => () => discardFile(file, trash)),
       async () => ok(await rm(growing(replica), { force: true })),
     );
   };
 
   const make = async (replica: LocalReplica, id: string): Promise<Result<unknown>> => {
     // If this step is interrupted, the next reconcile finds the file as an unwanted replica.
-    const begun = fileOf(replica, 'begun');
+    const begun = fileOf(replica, BEGUN);
     const made = await inOrder(
       () => remove(replica),
+      async () => ok(await trash.makeSpace(fileBytes(replica.sizeBytes))),
       () => preallocate(begun, fileBytes(replica.sizeBytes)),
       async () => {
         const loop = await loopOf(begun);
@@ -191,11 +202,14 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     id: string,
     from: string,
   ): Promise<Result<unknown>> => {
+    const entry = idOfTrashSource(from);
+    if (entry !== undefined)
+      return ok(await trash.take(entry, replica.volume, fileOf(replica, id)));
     const [source] = listReplicaFiles(directory).filter(({ volume }) => volume === from);
     if (source === undefined) {
       return failed(new SkeinError('not-found', `this machine has no replica of volume ${from}`));
     }
-    const begun = fileOf(replica, 'begun');
+    const begun = fileOf(replica, BEGUN);
     const done = await inOrder(
       () => remove(replica),
       // The clone must include writes that are still in the page cache.
@@ -215,6 +229,7 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     sizeBytes: number,
   ): Promise<Result<unknown>> => {
     const file = fileOf(replica, id);
+    await trash.makeSpace(fileBytes(sizeBytes) - statSync(file).size);
     const before = growing(replica);
     // If an earlier attempt recorded a size, keep that one.
     if (!existsSync(before)) await writeFile(before, String(statSync(file).size), { flush: true });
@@ -267,7 +282,10 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
     const mount = mountOf(replica.volume);
     switch (step.type) {
       case 'remove':
-        return remove(replica);
+        return inOrder(
+          () => remove(replica),
+          async () => ok(await trash.forget(replica.volume)),
+        );
       case 'make':
         return make(replica, step.id);
       case 'attach':
@@ -338,15 +356,8 @@ export function createDrbdDevices({ directory, address }: DrbdOptions): ReplicaD
   return {
     address,
     missing,
-    canClone: async () => {
-      const [from, to] = ['.clone-from', '.clone-to'].map((name) => join(directory, name));
-      try {
-        await writeFile(from!, Buffer.alloc(4_096, 1));
-        return (await run('cp', '--reflink=always', from!, to!)).ok;
-      } finally {
-        for (const path of [from!, to!]) await rm(path, { force: true });
-      }
-    },
+    trash: trash.port,
+    canClone: () => supportsReflinks(directory),
     inspect: async () => {
       try {
         const devices = new Map(

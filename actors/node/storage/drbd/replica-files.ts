@@ -1,11 +1,13 @@
 // Adapter: the backing files of volume replicas, their loop devices, and their mount points.
 
 import { readdirSync, statSync } from 'node:fs';
-import { readFile, rm, statfs } from 'node:fs/promises';
+import { readFile, rm, statfs, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { REPLICATED_MOUNTS } from '../../../objects/storage/replicated-volumes.ts';
+import type { TrashDirectory } from '../../containers/volumes/disk/trash-directory.ts';
+import { leastSizeBytes } from './drbd-commands.ts';
 import { runStepCommand } from './step-command.ts';
 
 /** The timeout for one command. A step runs a few of them. */
@@ -31,6 +33,9 @@ export interface ReplicaFile {
   readonly volume: string;
   readonly path: string;
 }
+
+/** In place of the id of a replica whose file is not complete yet. */
+export const BEGUN = 'begun';
 
 /** NUMBER.ID.VOLUME */
 const FILE = /^(\d+)\.([0-9a-z-]+)\.(.+)$/;
@@ -72,6 +77,17 @@ export async function removeFile(file: string): Promise<Result<unknown>> {
   return freed;
 }
 
+/** Moves a replica's file into the trash. An incomplete file is erased. */
+export async function discardFile(
+  { id, volume, path }: ReplicaFile,
+  trash: TrashDirectory,
+): Promise<Result<unknown>> {
+  if (id === BEGUN) return removeFile(path);
+  const freed = await freeLoops(path);
+  if (freed.ok) await trash.put(volume, path, { leastBytes: leastSizeBytes(statSync(path).size) });
+  return freed;
+}
+
 /**
  * Preallocates the whole file, so that a replica cannot fail because others have filled the disk. Allocates nothing if
  * there is not enough space, because even a briefly full disk harms all of its users.
@@ -94,6 +110,17 @@ export async function resizeFile(file: string, bytes: number): Promise<Result<un
       return loop.ok ? run('losetup', '--set-capacity', loop.value) : loop;
     },
   );
+}
+
+/** Whether the directory's file system can make a point-in-time copy of a file. */
+export async function supportsReflinks(directory: string): Promise<boolean> {
+  const [from, to] = ['.clone-from', '.clone-to'].map((name) => join(directory, name));
+  try {
+    await writeFile(from!, Buffer.alloc(4_096, 1));
+    return (await run('cp', '--reflink=always', from!, to!)).ok;
+  } finally {
+    for (const path of [from!, to!]) await rm(path, { force: true });
+  }
 }
 
 /** A replicated volume's mount point. The pods' users can traverse all of its parent directories. */
