@@ -105,6 +105,25 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/zone/storage/claim-reconciliation', 'if (isUsed)', 'if (false)', 'actors/zone/storage/storage'],
     ['actors/zone/storage/replicated/volume-maintenance', 'isBeingCopied(records, name)', 'false', 'actors/zone/storage/cloned-volumes'],
   ],
+  'a removed volume skips the trash': [
+    ['actors/node/containers/volumes/disk/trash-directory', 'origin?.details?.isEphemeral === true', 'true', 'actors/node/storage/trash/trash-directory'],
+  ],
+  'a deleted volume leaves the trash': [
+    ['actors/node/storage/trash/trash-plan', 'keptMs >= keepSeconds * 1_000', 'true', 'actors/node/storage/trash/node-trash'],
+    ['actors/node/storage/trash/node-trash', 'if (!isShort(unwrap(await disk.space()), neededBytes))', 'if (false)', 'actors/node/storage/trash/node-trash'],
+    ['actors/node/storage/trash/trash-plan', 'neededBytes <= space.availableBytes + trashBytes', 'true', 'actors/node/storage/trash/node-trash'],
+    ['actors/node/storage/trash/node-trash', 'volume === undefined ||', 'true ||', 'actors/node/storage/trash/node-trash'],
+    ['actors/api/authorization/authorizer', '...TRASH_RESOURCES,', '', 'actors/resources/storage/trash-resources'],
+    ['actors/resources/storage/trash-resources', '&& mayUse(request, one)', '', 'actors/resources/storage/trash-resources'],
+  ],
+  'a claim gets the data of a deleted volume': [
+    ['actors/resources/storage/undelete-request', 'reserved !== undefined', 'false', 'actors/resources/storage/undelete-request'],
+    ['actors/node/containers/volumes/disk/trash-directory', 'if (await exists(path))', 'if (false)', 'actors/node/storage/trash/trash-directory'],
+    ['cli/storage/undeletion', '&& mayBeBehind(newest)', '&& false', 'cli/storage/undeletion'],
+  ],
+  'a waiting pod is replaced for an undeleted claim': [
+    ['cli/storage/undeletion', "status?.phase === 'Pending'", 'true', 'cli/storage/undeletion'],
+  ],
   'a claim gets another volume': [
     ['actors/zone/storage/moves/move-plan', 'running.length === 0', 'true', 'actors/zone/storage/move-plan'],
     ['actors/zone/storage/moves/move-plan', "facts.progress?.state === 'verified'", 'true', 'actors/zone/storage/move-plan'],
