@@ -27,6 +27,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/peer/host/system-shutdown', "=== 'stopping'", "!== 'running'", 'actors/peer/host/system-shutdown'],
   ],
   'a pod with a geo-replicated claim is deleted': [
+    ['actors/zone/federation/writers/volume-plan', "pod.status?.phase === 'Pending'", 'true', 'actors/zone/federation/writers/volume-plan'],
     ['actors/zone/federation/writers/volume-plan', 'replicatedClaim(primary, name))', 'true)', 'actors/zone/federation/writers/volume-plan'],
     ['actors/zone/federation/writers/volume-plan', 'isWritingZone(records, primary)', 'false', 'actors/zone/federation/writers/volume-plan'],
   ],

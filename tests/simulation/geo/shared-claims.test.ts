@@ -115,6 +115,26 @@ describe("a Deployment's geo-replicated claim", () => {
     await restartsWithAllWrites('office');
   });
 
+  it('may be created after its Deployment, although failover is automatic', async () => {
+    await shop.setPlacement({ singleWriters: 'move' });
+    await shop.isProtected('AutomaticFailover');
+    await shop.evacuate('aws');
+    await shop.send(
+      'POST',
+      `${APPS}/deployments`,
+      workload('files', 'files', { replicas: 1 }),
+      'office',
+    );
+    await shop.until('a pod waits', () =>
+      shop
+        .view('office')
+        .list('Pod', 'shop')
+        .some(({ metadata }) => metadata.name.startsWith('files-')),
+    );
+    await shop.send('POST', CLAIMS, geoClaim('files'), 'office');
+    await shop.until('it runs', () => shop.pods('office', 'files').length === 1);
+  });
+
   it('goes with all its volumes when a user deletes it', async () => {
     await shop.send('DELETE', `${APPS}/deployments/db`, undefined, 'paris');
     await shop.send('DELETE', `${CLAIMS}/data`, undefined, 'paris');

@@ -7,11 +7,13 @@ import { isNodeReady } from '../../../kinds/core/node-status.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
+import { SINGLE_WRITER } from '../../../kinds/pod/single-writer.ts';
 import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import type { ReplicatedClaim, PrimaryRecord } from '../../../objects/federation/charter.ts';
 import {
+  failsOverAutomatically,
   isWritingZone,
   lacksData,
   replicatedClaim,
@@ -30,6 +32,7 @@ import {
 } from '../../../objects/finalizers.ts';
 import { hasLeftZone } from '../../../objects/node-member.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
+import { writesToGeoVolume } from '../../../objects/pod-admission/volume-writer.ts';
 import type { VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
 import {
   geoVolume,
@@ -298,6 +301,25 @@ const strayPods = (
     return isRunning && claimNamesOf(pod).some((name) => replicatedClaim(primary, name));
   });
 
+/**
+ * The pods that were created before their claim, and so were not marked as single writers. Automatic failover never lets
+ * them start, but their successors get the mark.
+ */
+const unmarkedPods = (
+  { view, namespace }: VolumeFacts,
+  primary: PrimaryRecord | undefined,
+): readonly Stored<'Pod'>[] =>
+  failsOverAutomatically(primary)
+    ? [...view.podsMarked('volume-claims', namespace)].filter(
+        (pod) =>
+          pod.status?.phase === 'Pending' &&
+          !isEnding(pod) &&
+          controllerOf(pod) !== undefined &&
+          pod.metadata.annotations?.[SINGLE_WRITER] === undefined &&
+          writesToGeoVolume(view, pod),
+      )
+    : [];
+
 /** After a takeover, the pods that a lost node cannot delete. They could write only to a superseded tree. */
 const abandonedPods = (
   { view, records, namespace }: VolumeFacts,
@@ -318,7 +340,9 @@ export function nextObjectWrites(facts: VolumeFacts, moment: Moment): readonly O
   const { view, records, namespace } = facts;
   const primary = primaryOf(records, namespace);
   const stray =
-    primary === undefined || isWritingZone(records, primary) ? [] : strayPods(facts, primary);
+    primary === undefined || isWritingZone(records, primary)
+      ? unmarkedPods(facts, primary)
+      : strayPods(facts, primary);
   const groups = [
     stray.slice(0, 20).map((pod) => podDeletion(pod, moment.nowMs)),
     (primary ? abandonedPods(facts, primary) : [])

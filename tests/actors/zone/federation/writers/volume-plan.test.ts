@@ -133,6 +133,29 @@ describe('a pod with a geo-replicated claim', () => {
     deepEqual(deleted({ objects: [NODE, using('other')] }), []);
   });
 
+  it('is replaced if it cannot start, because it was not marked as a single writer', () => {
+    const writers = { zone: 'b', standby: 'a', fence: { maxDataLossMs: 60_000, version: 1 } };
+    const claim = { metadata: { namespace: 'shop', name: 'data' }, spec: { volumeName: 'v' } };
+    const deletedIn = (phase: string, annotations: object = {}): readonly string[] => {
+      const { object } = using('data');
+      const ownerReferences = [{ kind: 'ReplicaSet', name: 'web', uid: 'web', controller: true }];
+      const metadata = { ...object.metadata, ownerReferences, annotations };
+      const pod = { kind: 'Pod', object: { ...object, metadata, status: { phase } } } as TestObject;
+      return deleted({
+        writers,
+        objects: [NODE, { kind: 'PersistentVolumeClaim', object: claim }, pod],
+      });
+    };
+    deepEqual(
+      [
+        deletedIn('Pending'),
+        deletedIn('Running'),
+        deletedIn('Pending', { 'skein.dev/single-writer': 'true' }),
+      ],
+      [['Pod'], [], []],
+    );
+  });
+
   it('is deleted in the primary zone only for the last step of a move', () => {
     const whileMoving = (stoppedAt?: number) =>
       deleted({
