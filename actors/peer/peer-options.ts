@@ -6,10 +6,12 @@ import type { OpenedParts } from '../resources/peer-parts.ts';
 import type { SafeMode } from './crash-history.ts';
 import type { NodeSettings } from '../node/containers/node-status/node-object.ts';
 
-/** Long timeouts that a simulation shortens, so that it reaches what follows them in less virtual time. */
+/** Timeouts that a simulation changes, so that long outages cost less CPU time. */
 export interface PeerTimeouts {
   /** After how long an unreachable or misplaced standby is replaced. */
   readonly standbyMs?: number;
+  /** The shortest term of a duty's lease. Renewals are most of an idle peer's work. */
+  readonly dutyLeaseMs?: number;
 }
 
 export interface PeerOptions extends NodeSettings {

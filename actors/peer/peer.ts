@@ -79,10 +79,11 @@ export async function startPeer(options: PeerOptions, ports: PeerPorts): Promise
 function spawnDuties(
   { system, mesh, store }: Pick<OpenedParts, 'system' | 'mesh' | 'store'>,
   definitions: readonly DutyDefinition[],
+  leaseMs: number | undefined,
 ): void {
   const duties = new Map<string, ActorRef<DutyMessage>>();
   for (const duty of definitions) {
-    const args = { definition: gatedByFormatLevel(duty, store), store, mesh };
+    const args = { definition: gatedByFormatLevel(duty, store), store, mesh, leaseMs };
     const actor = system.spawn(`duty-${duty.name}`, dutyActor, args, supervision);
     if (duty.isMovable === true) duties.set(duty.name, actor);
   }
@@ -165,7 +166,7 @@ async function compose(
     (feature) => feature.start?.(running) ?? [],
   );
   const mayHoldDuties = options.safeMode === undefined && parts.fullPeer === undefined;
-  if (mayHoldDuties) spawnDuties(parts, ownDuties(duties, options));
+  if (mayHoldDuties) spawnDuties(parts, ownDuties(duties, options), options.timeouts?.dutyLeaseMs);
   const resources = features.flatMap((feature) => feature.resources ?? []);
   const { onUserWrite } = features.find((feature) => feature.onUserWrite !== undefined) ?? {};
   const gateway: ApiHandler = createPeerApi(

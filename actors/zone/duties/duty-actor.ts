@@ -49,6 +49,8 @@ export interface DutyArguments {
   readonly definition: DutyDefinition;
   readonly store: Store;
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'onMember'>;
+  /** The shortest term of the lease. Default: `DUTY_LEASE_MS`. */
+  readonly leaseMs?: number | undefined;
 }
 
 export type DutyMessage =
@@ -148,7 +150,10 @@ function giveUp(state: DutyState, reason: string, ctx: DutyContext): DutyState {
 
 function withCurrentTerm(state: DutyState, ctx: DutyContext): DutyState {
   const { lagMs = 0 } = state.args.store.status();
-  return { ...state, term: nextLeaseTerm(state.term, lagMs, ctx.clock.monotonicMs()) };
+  return {
+    ...state,
+    term: nextLeaseTerm(state.term, lagMs, ctx.clock.monotonicMs(), state.args.leaseMs),
+  };
 }
 
 function requestLease(state: DutyState, ctx: DutyContext): DutyState {

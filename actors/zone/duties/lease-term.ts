@@ -24,8 +24,14 @@ export interface LeaseTerm {
 export const INITIAL_TERM: LeaseTerm = { ttlMs: DUTY_LEASE_MS, neededAtMs: 0 };
 
 /** The lease term grows as soon as lag requires, and shrinks only after a delay. */
-export function nextLeaseTerm(term: LeaseTerm, lagMs: number, nowMs: number): LeaseTerm {
-  const ttlMs = LONG_TERMS.find(({ fromLagMs }) => lagMs >= fromLagMs)?.ttlMs ?? DUTY_LEASE_MS;
+export function nextLeaseTerm(
+  term: LeaseTerm,
+  lagMs: number,
+  nowMs: number,
+  shortestMs = DUTY_LEASE_MS,
+): LeaseTerm {
+  const neededMs = LONG_TERMS.find(({ fromLagMs }) => lagMs >= fromLagMs)?.ttlMs ?? 0;
+  const ttlMs = Math.max(neededMs, shortestMs);
   const keepsTerm = ttlMs < term.ttlMs && nowMs - term.neededAtMs < SHORTEN_AFTER_MS;
   return keepsTerm ? term : { ttlMs, neededAtMs: nowMs };
 }
