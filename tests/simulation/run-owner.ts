@@ -11,6 +11,7 @@ export interface OwnerFlags {
   /** Sequences as text. If there are any, they run in place of the seeds. */
   readonly replays: readonly string[];
   readonly shrinks: boolean;
+  readonly stopsAtFailure: boolean;
   readonly isVerbose: boolean;
   /** A regular expression for the peers' log lines to print. */
   readonly logPattern: string | undefined;
@@ -45,7 +46,7 @@ async function printShrunk(sequence: Sequence, { violation }: SequenceResult): P
 
 /** Whether all sequences passed. */
 export async function runOwner(flags: OwnerFlags): Promise<boolean> {
-  const { seed, count, replays, shrinks, isVerbose, logPattern } = flags;
+  const { seed, count, replays, shrinks, stopsAtFailure, isVerbose, logPattern } = flags;
   const sequences =
     replays.length > 0
       ? replays.map(parseSequence)
@@ -56,20 +57,23 @@ export async function runOwner(flags: OwnerFlags): Promise<boolean> {
   };
   const walkStart = process.cpuUsage();
   const failedSeeds: number[] = [];
+  let sequenceCount = 0;
   let commandCount = 0;
   for (const sequence of sequences) {
     const start = process.cpuUsage();
     const result = await runSequence(sequence, options);
     console.log(formatResult(sequence, result, cpuSecondsSince(start)));
+    sequenceCount++;
     commandCount += result.commandCount;
     if (result.violation === undefined) continue;
     failedSeeds.push(sequence.seed);
     if (shrinks) await printShrunk(sequence, result);
+    if (stopsAtFailure) break;
   }
   const failures =
     failedSeeds.length === 0 ? 'none failed' : `failed seeds: ${failedSeeds.join(', ')}`;
   console.log(
-    `${sequences.length} sequences, ${commandCount} commands, cpu=${cpuSecondsSince(walkStart)}s; ${failures}`,
+    `${sequenceCount} sequences, ${commandCount} commands, cpu=${cpuSecondsSince(walkStart)}s; ${failures}`,
   );
   return failedSeeds.length === 0;
 }

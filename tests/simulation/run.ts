@@ -2,6 +2,7 @@
 
 import { parseArgs } from 'node:util';
 import { faultKinds, type FaultKind } from './faults.ts';
+import { runWithPlantedBug } from './owner/with-planted-bug.ts';
 import { formatLines, formatReport } from './report.ts';
 import { runCharterSeeds } from './run-charter.ts';
 import { runMeshSeed } from './run-mesh.ts';
@@ -11,7 +12,8 @@ import { runZonesSeeds } from './run-zones.ts';
 import { runScenario } from './scenario.ts';
 import { zoneFaults } from './zone/plan.ts';
 
-const { values } = parseArgs({
+const { values, tokens } = parseArgs({
+  tokens: true,
   options: {
     seed: { type: 'string' },
     zone: { type: 'boolean', default: false },
@@ -21,6 +23,8 @@ const { values } = parseArgs({
     owner: { type: 'boolean', default: false },
     replay: { type: 'string', multiple: true },
     shrink: { type: 'boolean', default: false },
+    bail: { type: 'boolean', default: false },
+    bug: { type: 'string' },
     log: { type: 'string' },
     seeds: { type: 'string', default: '1' },
     without: { type: 'string' },
@@ -43,12 +47,20 @@ if (values.charter) {
   const { seed = '1', seeds, without } = values;
   const isRight = runCharterSeeds({ seed: Number(seed), seeds: Number(seeds), without });
   process.exitCode = isRight ? 0 : 1;
+} else if (values.owner && values.bug !== undefined) {
+  const flags = tokens
+    .filter((token) => token.kind === 'option')
+    .filter(({ name }) => name !== 'bug')
+    .map(({ name, value }) => (value === undefined ? `--${name}` : `--${name}=${value}`));
+  const isRight = await runWithPlantedBug(values.bug, flags, (text) => process.stdout.write(text));
+  process.exitCode = isRight ? 0 : 1;
 } else if (values.owner) {
   const isRight = await runOwner({
     seed: Number(values.seed ?? 1),
     count: Number(values.count),
     replays: values.replay ?? [],
     shrinks: values.shrink,
+    stopsAtFailure: values.bail,
     isVerbose: values.verbose,
     logPattern: values.log,
   });
@@ -58,7 +70,8 @@ if (values.charter) {
        [--adapters] [--faults ${faultKinds.join(',')}]
    or: npm run simulate -- --mesh --seed N [--peers N] [--wan] [--scenario NAME,NAME] [--verbose]
    or: npm run simulate -- --zones 3 --seed N [--count N] [--peers N] [--minutes M] [--verbose]
-   or: npm run simulate -- --owner [--seed N] [--count N] [--replay SEQUENCE] [--shrink] [--verbose] [--log REGEX]
+   or: npm run simulate -- --owner [--seed N] [--count N] [--replay SEQUENCE] [--shrink] [--bail] [--bug NAME]
+       [--verbose] [--log REGEX]
    or: npm run simulate -- --charter [--seed N] [--seeds N] [--without RULE]
    or: npm run simulate -- --zone --seed N [--count N] [--observers] [--verbose]
        [--faults ${zoneFaults.join(',')}]`);

@@ -4,10 +4,16 @@ import {
   claimManifest,
   claimNameOf,
   isStatefulSet,
+  NAMESPACE,
   workloadManifest,
   workloadOf,
 } from './applications.ts';
+import { readMove } from './cluster-views.ts';
 import type { Owner, OwnerCommand } from './owner.ts';
+
+/** Together, the attempts outlast the longest outage. */
+const DELETION_ATTEMPTS = 30;
+const DELETION_RETRY_SECONDS = 30;
 
 /** A StatefulSet's claim exists only where its pod has run. */
 const zoneOfClaim = ({ checker }: Owner, app: string, asked: string): string =>
@@ -46,10 +52,44 @@ const apply: OwnerCommand = async (owner, call) => {
   return laptop.skein(call.zone, 'apply -f -', workloadManifest(app));
 };
 
+/** Repeats the deletion until it has succeeded, since a failed attempt may still delete whatever is created later. */
+async function deleteNamespace({ world, laptop, chooseZone }: Owner): Promise<void> {
+  for (let attempt = 0; attempt < DELETION_ATTEMPTS; attempt++) {
+    if (await laptop.skein(await chooseZone(), `delete namespace ${NAMESPACE}`)) return;
+    if ((await world.get(await chooseZone(), `/api/v1/namespaces/${NAMESPACE}`)).status === 404)
+      return;
+    await world.sleep(DELETION_RETRY_SECONDS);
+  }
+  world.fail('undeletable', 'the namespace could not be deleted');
+}
+
+/** Deletes the namespace with all its data on purpose, and sets the applications up again. */
+const startOver: OwnerCommand = async (owner) => {
+  const { laptop, checker, apps, undoSteps, chooseZone } = owner;
+  await checker.giveUp(undefined, () => deleteNamespace(owner));
+  for (const app of apps.keys()) apps.set(app, 'absent');
+  const zone = await chooseZone();
+  if (!(await laptop.skein(zone, `spread ${NAMESPACE}`)))
+    undoSteps.add(`skein spread ${NAMESPACE}`);
+  for (const app of apps.keys()) await apply(owner, { args: [app], zone });
+  return true;
+};
+
+/** Deletes the PersistentVolume of the application's standby, so that the standby is built again. */
+const dropStandby: OwnerCommand = async ({ world, laptop, checker }, { args: [app], zone }) => {
+  const move = await readMove(world, zone);
+  const standby = move?.standbys[0]?.zone;
+  const volume = checker.lastWriter(app)?.volume;
+  if (move?.phase !== 'Replicating' || standby === undefined || volume === undefined) return false;
+  return laptop.skein(standby, `delete pv ${volume} --wait=false`);
+};
+
 export const APPLICATION_COMMANDS: Readonly<Record<string, OwnerCommand>> = {
   apply,
   delete: deleteWorkload,
   erase,
+  'start-over': startOver,
+  'drop-standby': dropStandby,
   stop: ({ laptop, apps, undoSteps }, { args: [app = ''], zone }) => {
     if (apps.has(app)) undoSteps.add(`start ${app}`);
     return laptop.skein(zone, `scale ${workloadOf(app)} --replicas 0`);

@@ -31,8 +31,11 @@ export interface DataChecker {
   /** The container that started last, of this application or of any. */
   readonly lastWriter: (app?: string) => Writer | undefined;
   readonly isWriting: (app: string) => boolean;
-  /** Runs a request of the owner to drop the application's data. Volumes that are used meanwhile are not checked. */
-  readonly giveUp: <T>(app: string, request: () => Promise<T>) => Promise<T>;
+  /**
+   * Runs a request of the owner to drop the data of an application, or of all. The volumes that are used until the
+   * request ends are no longer checked.
+   */
+  readonly giveUp: <T>(app: string | undefined, request: () => Promise<T>) => Promise<T>;
   /** Whether each application's volume is on a machine outside the zone. */
   readonly hasReplicasOutside: (zone: string) => boolean;
   /** Completes the checks that wait for the API. Call it when all zones respond. */
@@ -42,7 +45,7 @@ export interface DataChecker {
 export function checkData(world: OwnerWorld): DataChecker {
   const ledgers = new Map<string, Ledger>();
   const reports = collectLossReports(world);
-  const beingGivenUp: string[] = [];
+  const beingGivenUp: (string | undefined)[] = [];
   const lossChecks: Promise<void>[] = [];
   let lastWriter: Writer | undefined;
   let isFinishing = false;
@@ -95,7 +98,9 @@ export function checkData(world: OwnerWorld): DataChecker {
         );
       else if (missing.length > 0) lossChecks.push(checkLoss(writer, missing));
     }
-    const isGivenUp = beingGivenUp.includes(app) || (isSameVolume && before?.isGivenUp === true);
+    const isGivenUp =
+      beingGivenUp.some((given) => given === undefined || given === app) ||
+      (isSameVolume && before?.isGivenUp === true);
     ledgers.set(app, { writer, writes: [...content], isGivenUp });
     lastWriter = writer;
   }
@@ -144,8 +149,8 @@ export function checkData(world: OwnerWorld): DataChecker {
     lastWriter: (app) => (app === undefined ? lastWriter : ledgers.get(app)?.writer),
     isWriting,
     giveUp: async (app, request) => {
-      const ledger = ledgers.get(app);
-      if (ledger !== undefined) ledger.isGivenUp = true;
+      for (const [name, ledger] of ledgers)
+        if (app === undefined || name === app) ledger.isGivenUp = true;
       beingGivenUp.push(app);
       const result = await request();
       beingGivenUp.splice(beingGivenUp.indexOf(app), 1);

@@ -15,6 +15,8 @@ import { SHORT_STANDBY_TIMEOUT_MS } from './world.ts';
 
 /** Commands and faults in a sequence, apart from the commands that undo others. */
 const LENGTH = 7;
+/** A second fault does the most harm while the zones recover from the first. */
+const FAULT_SHARE_IN_RECOVERY = 0.8;
 
 /** The random choices from which steps are made. */
 interface Choices {
@@ -24,6 +26,8 @@ interface Choices {
   readonly targetZone: () => string;
   readonly targetMachine: () => string;
   readonly machine: () => string;
+  /** Two zones. */
+  readonly link: () => string;
   readonly someZones: () => string;
   readonly app: () => string;
   /** The length of an outage in seconds: before a failover, beyond it, or beyond the replacement of a standby. */
@@ -59,6 +63,8 @@ const COMMANDS: readonly StepKind[] = [
     make: ({ among, machine }) => withUndo(among('cordon', 'drain'), 'uncordon', machine()),
   },
   { weight: 1, make: () => ['apply extra'] },
+  { weight: 1, make: () => ['start-over'] },
+  { weight: 1, make: ({ app }) => [`drop-standby ${app()}`] },
   { weight: 1, make: ({ app, among }) => [`grow ${app()} ${among(2, 3, 4)}Mi`] },
   { weight: 1, make: ({ app }) => withUndo('stop', 'start', app()) },
   { weight: 1, make: ({ app }) => withUndo('delete', 'apply', app()) },
@@ -78,9 +84,7 @@ const FAULTS: readonly StepKind[] = [
   },
   {
     weight: 2,
-    make: ({ among, targetZone, zone, outage }) => [
-      `${among('cut', 'one-way')} ${among(targetZone(), zone())} ${zone()} ${outage()}`,
-    ],
+    make: ({ among, link, outage }) => [`${among('cut', 'one-way')} ${link()} ${outage()}`],
   },
   {
     weight: 2,
@@ -96,7 +100,7 @@ const FAULTS: readonly StepKind[] = [
 
 /** Some pauses end just before a fault does, so that the next step meets the recovery from that fault. */
 const PAUSES_AFTER_COMMAND = ['0', '0', '0', '0.3', '1', '3', '15', 'end-1'];
-const PAUSES_AFTER_FAULT = ['0', '3', '15', '45', 'end-1', 'end-1', 'end+15', 'end+15'];
+const PAUSES_AFTER_FAULT = ['0', '3', '15', '45', 'end-1', 'end-1', 'end-1', 'end+15', 'end+15'];
 
 function pickWeighted<T extends { readonly weight: number }>(
   random: Random,
@@ -139,6 +143,7 @@ function createChoices(random: Random, setup: Setup): Choices {
     machine,
     targetZone: () => among('writer', zone()),
     targetMachine: () => among('writer-machine', machine()),
+    link: () => shuffled(random, ZONES).slice(0, 2).join(' '),
     someZones: () =>
       shuffled(random, ZONES)
         .slice(0, among(1, 2, 2, 3))
@@ -177,7 +182,8 @@ export function generateSequence(seed: number): Sequence {
   const steps: Step[] = [];
   let undos: string[] = [];
   for (let count = 0; count < LENGTH; count++) {
-    const isFault = random.float() < faultShare;
+    const meetsRecovery = faultShare > 0 && steps.at(-1)?.args[0] === 'end-1';
+    const isFault = random.float() < (meetsRecovery ? FAULT_SHARE_IN_RECOVERY : faultShare);
     const [text = '', ...undo] = pickWeighted(random, isFault ? faults : commands).make(choose);
     steps.push(...(isFault ? withPause(parseStep(text), PAUSES_AFTER_FAULT) : commandSteps(text)));
     undos.push(...undo);

@@ -1,13 +1,17 @@
 // The owner's three zones, and the loop that advances virtual time while the owner's script runs.
 
+import type { PeerTimeouts } from '../../../actors/peer/peer-options.ts';
 import { wait, type Clock } from '../../../runtime/index.ts';
 import { call, type ApiAnswer } from '../api-client.ts';
 import type { Cluster, Member } from '../cluster.ts';
 import { raiseZones, type TiedZones } from '../federated-zones.ts';
-import { ZONES, type Sequence } from './sequence.ts';
+import { ZONES, type Sequence, type Setup } from './sequence.ts';
 
 /** Longer than every failover, so that events keep the order that they have in production. */
 export const SHORT_STANDBY_TIMEOUT_MS = 70_000;
+
+/** The term that a zone under load uses. */
+const LONG_DUTY_LEASE_MS = 60_000;
 
 export interface Machine {
   readonly zone: string;
@@ -49,12 +53,21 @@ const POLL_SECONDS = 0.5;
 const RUN_LIMIT_MS = 24 * 3_600_000;
 const NO_ANSWER: ApiAnswer = { status: 0, body: undefined, warnings: [] };
 
+/** Duties keep their short leases wherever another machine could take them over. */
+function timeoutsOf({ hasRealTimeouts, machines }: Setup): PeerTimeouts {
+  if (hasRealTimeouts) return {};
+  const standbyMs = SHORT_STANDBY_TIMEOUT_MS;
+  return machines.some((count) => count > 1)
+    ? { standbyMs }
+    : { standbyMs, dutyLeaseMs: LONG_DUTY_LEASE_MS };
+}
+
 export async function openWorld(
   { seed, setup }: Sequence,
   print?: (line: string) => void,
 ): Promise<OwnerWorld> {
   const sizes = Object.fromEntries(ZONES.map((zone, index) => [zone, setup.machines[index] ?? 1]));
-  const timeouts = setup.hasRealTimeouts ? undefined : { standbyMs: SHORT_STANDBY_TIMEOUT_MS };
+  const timeouts = timeoutsOf(setup);
   const zones = await raiseZones(seed, sizes, { geoVolumes: true, timeouts });
   const { simulation } = zones.world;
   const { clock } = simulation.peer('owner');

@@ -1,0 +1,60 @@
+// Planted bugs that lose a claim's data. Each removes all guards against one fault, which the owner must then find.
+
+import type { SourceEdit } from '../source-edit.ts';
+
+export interface PlantedBug {
+  readonly name: string;
+  readonly says: string;
+  readonly edits: readonly SourceEdit[];
+  /** A seed whose generated sequence fails with the bug. After a change of the generator, search for another. */
+  readonly seed: number;
+}
+
+/** A zone other than the home zone deletes its mirror of a claim together with a standby. */
+const MIRROR_DELETES_CLAIM: SourceEdit = [
+  'standby-release.js',
+  'if (!isShared)',
+  'if (!isShared || !spreadOf(records, claim.metadata.namespace).isHome)',
+];
+
+export const PLANTED_BUGS: readonly PlantedBug[] = [
+  {
+    name: 'standby-deletes-claim',
+    says: 'a zone that drops its standby deletes the shared claim',
+    edits: [
+      ['standby-release.js', 'if (!isShared)', 'if (true)'],
+      ['deletion-records.js', 'CASCADING_DUTIES.includes(behalf.duty)', 'true'],
+    ],
+    seed: 1,
+  },
+  {
+    name: 'replayed-deletion',
+    says: 'a returning home zone replays the deletion of its own mirror of a claim',
+    edits: [
+      MIRROR_DELETES_CLAIM,
+      ['unreplicated-writes.js', '!recordsDeletions(records) || isRecorded(kv)', 'true'],
+    ],
+    seed: 1,
+  },
+  {
+    name: 'incomplete-mirror',
+    says: 'a mirror that lacks a claim becomes the home zone, and the other zones delete the claim',
+    edits: [
+      MIRROR_DELETES_CLAIM,
+      ['subscriber.js', "isInSync && key.kind !== 'Job'", 'false'],
+      ['missing-objects.js', 'isRecorded || isEnding(mirror.object)', 'true'],
+    ],
+    seed: 1,
+  },
+  {
+    name: 'spread-ends-during-move',
+    says: 'a spread ends although its volumes are moving to another zone',
+    edits: [
+      ['spreading.js', 'zone === shared.writers?.move?.to ||', ''],
+      ['spreading.js', 'shared.writers === undefined', '(shared.writers?.zone ?? self) === self'],
+      ['spreading-actor.js', '!sameJson(known, planned)', 'false'],
+      ['primary-plan.js', 'isSpreadEnding(facts) &&', 'false &&'],
+    ],
+    seed: 1,
+  },
+];
