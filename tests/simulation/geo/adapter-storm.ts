@@ -3,7 +3,7 @@
 import { pick } from '../../../runtime/index.ts';
 import { watchLines } from '../checkers.ts';
 import { ZONES } from '../zones/three-zones.ts';
-import { openGeoShop } from './geo-shop.ts';
+import { hasClaim, openStormShop } from './geo-shop.ts';
 
 const FAULT_CHANCE = 0.05;
 /** Several calls that were never answered may have to time out, one after the other. */
@@ -11,7 +11,7 @@ const RECOVERY_TIMEOUT_MS = 600_000;
 
 /** Resolves with the violations. Once the faults stop, the database must run and be protected again. */
 export async function runAdapterStorm(seed: number): Promise<readonly string[]> {
-  const shop = await openGeoShop(seed, true);
+  const shop = await openStormShop(seed);
   const { zones, checker } = shop;
   const { violations } = checker;
   const random = zones.world.simulation.random.fork('storm');
@@ -32,6 +32,7 @@ export async function runAdapterStorm(seed: number): Promise<readonly string[]> 
     shop.upZones().length === ZONES.length &&
     shop.writers()?.move === undefined &&
     checker.writingZone() === shop.writers()?.zone &&
+    hasClaim(shop) &&
     ZONES.every((zone) => shop.protection(zone)?.reason === 'AutomaticFailover') &&
     checker.unkept().length === 0;
   await zones.pass(15_000);

@@ -12,7 +12,7 @@ import type { CheckResult } from '../../../actors/objects/health/finding.ts';
 import type { Move } from '../../../cli/commands/move.ts';
 import { unwrap } from '../../../runtime/index.ts';
 import type { Member } from '../cluster.ts';
-import { APPS, claimSpec, PLACEMENTS, workload } from '../zones/shop.ts';
+import { APPS, CLAIMS, claimSpec, PLACEMENTS, workload } from '../zones/shop.ts';
 import { openThreeZones, ZONES } from '../zones/three-zones.ts';
 import { checkWrites } from './write-checker.ts';
 
@@ -23,9 +23,19 @@ export const geoClaim = (name: string) => ({
   spec: { ...claimSpec, storageClassName: GEO_CLASS },
 });
 
+/** A StatefulSet's claim belongs to one zone. A Deployment's claim, as Compose creates it, is mirrored to all. */
+type WorkloadShape = 'StatefulSet' | 'Deployment';
+
+/** Storms alternate between the shapes. */
+const shapeOfSeed = (seed: number): WorkloadShape =>
+  seed % 2 === 1 ? 'StatefulSet' : 'Deployment';
+
 /** It ignores the stop signal, so it writes until it is killed. */
-export function database(spec: object = {}) {
-  const set = workload('db', undefined, { volumeClaimTemplates: [geoClaim('data')], ...spec });
+export function database(spec: object = {}, shape: WorkloadShape = 'StatefulSet') {
+  const set =
+    shape === 'StatefulSet'
+      ? workload('db', undefined, { volumeClaimTemplates: [geoClaim('data')], ...spec })
+      : workload('db', 'data', { strategy: { type: 'Recreate' }, ...spec });
   const resources = { requests: { cpu: '200m' } };
   const containers = [
     { name: 'main', image: 'none', command: ['simulate', 'stubborn'], resources },
@@ -161,14 +171,28 @@ export async function openEmptyShop(seed: number, spec: object, officePeers = 1)
   };
 }
 
+/** The shop of a storm, with automatic failover. */
+export const openStormShop = (seed: number): Promise<GeoShop> =>
+  openGeoShop(seed, true, 1, shapeOfSeed(seed));
+
+/** Whether the database's claim exists in the primary zone, and is not Terminating. */
+export function hasClaim(shop: GeoShop): boolean {
+  const { zone = '', claims = {} } = shop.writers() ?? {};
+  const [name = ''] = Object.keys(claims);
+  const claim = shop.view(zone).get('PersistentVolumeClaim', 'shop', name);
+  return claim !== undefined && claim.metadata.deletionTimestamp === undefined;
+}
+
 /** The database runs in aws, and its standby is the office. */
 export async function openGeoShop(
   seed: number,
   isAutomatic: boolean,
   officePeers = 1,
+  shape: WorkloadShape = 'StatefulSet',
 ): Promise<GeoShop> {
   const shop = await openEmptyShop(seed, isAutomatic ? { singleWriters: 'move' } : {}, officePeers);
-  await shop.send('POST', `${APPS}/statefulsets`, database());
+  if (shape === 'Deployment') await shop.send('POST', CLAIMS, geoClaim('data'));
+  await shop.send('POST', `${APPS}/${shape.toLowerCase()}s`, database({}, shape));
   await shop.writesIn('aws');
   await shop.isProtected(isAutomatic ? 'AutomaticFailover' : 'Replicated');
   return shop;

@@ -3,7 +3,7 @@
 import { primaryOf } from '../../../actors/objects/federation/primary-record.ts';
 import { wait, type Random } from '../../../runtime/index.ts';
 import { ZONES } from '../zones/three-zones.ts';
-import { openGeoShop, type GeoShop } from './geo-shop.ts';
+import { hasClaim, openStormShop, type GeoShop } from './geo-shop.ts';
 
 interface Stage {
   readonly shop: GeoShop;
@@ -168,7 +168,7 @@ export async function runGeoStorm(
   count: number,
   among = ALL_EPISODES,
 ): Promise<StormResult> {
-  const shop = await openGeoShop(seed, true);
+  const shop = await openStormShop(seed);
   const { zones, checker } = shop;
   const random = zones.world.simulation.random.fork('storm');
   const pass: Stage['pass'] = (least, most) =>
@@ -179,6 +179,7 @@ export async function runGeoStorm(
       shop.upZones().length === ZONES.length &&
       move === undefined &&
       checker.writingZone() === zone &&
+      hasClaim(shop) &&
       ZONES.every((one) => shop.protection(one)?.reason === 'AutomaticFailover') &&
       checker.unkept().length === 0
     );

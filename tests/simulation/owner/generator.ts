@@ -13,8 +13,6 @@ import {
 } from './sequence.ts';
 import { SHORT_STANDBY_TIMEOUT_MS } from './world.ts';
 
-/** Commands and faults in a sequence, apart from the commands that undo others. */
-const LENGTH = 7;
 /** A second fault does the most harm while the zones recover from the first. */
 const FAULT_SHARE_IN_RECOVERY = 0.8;
 
@@ -49,7 +47,7 @@ const QUERIES = ['doctor', 'zones', 'zones late', 'move shop', 'protect shop', '
 
 const COMMANDS: readonly StepKind[] = [
   { weight: 5, make: ({ zone }) => [`move ${zone()}`] },
-  { weight: 3, make: ({ zone }) => withUndo('evacuate', 'open', zone()) },
+  { weight: 3, make: ({ targetZone }) => withUndo('evacuate', 'open', targetZone()) },
   { weight: 2, make: ({ someZones }) => [`spread ${someZones()}`] },
   { weight: 2, make: () => ['unspread', `spread ${ZONES.join()}`] },
   {
@@ -99,8 +97,36 @@ const FAULTS: readonly StepKind[] = [
 ];
 
 /** Some pauses end just before a fault does, so that the next step meets the recovery from that fault. */
-const PAUSES_AFTER_COMMAND = ['0', '0', '0', '0.3', '1', '3', '15', 'end-1'];
 const PAUSES_AFTER_FAULT = ['0', '3', '15', '45', 'end-1', 'end-1', 'end-1', 'end+15', 'end+15'];
+
+interface Pace {
+  readonly weight: number;
+  /** Commands and faults in a sequence, apart from the commands that undo others. */
+  readonly length: number;
+  readonly pausesAfterCommand: readonly string[];
+  /** The share of commands that are not waited for. */
+  readonly backgroundShare: number;
+  readonly faultShares: readonly number[];
+}
+
+const PACES: readonly Pace[] = [
+  // A patient owner, among many faults.
+  {
+    weight: 3,
+    length: 6,
+    pausesAfterCommand: ['0', '1', '3', '15', 'end-1'],
+    backgroundShare: 0.1,
+    faultShares: [0.2, 0.5, 0.7],
+  },
+  // A hasty owner, whose commands race with each other.
+  {
+    weight: 2,
+    length: 10,
+    pausesAfterCommand: ['0', '0', '0', '0.3', '1', '10'],
+    backgroundShare: 0.5,
+    faultShares: [0, 0, 0.15],
+  },
+];
 
 function pickWeighted<T extends { readonly weight: number }>(
   random: Random,
@@ -155,7 +181,10 @@ function createChoices(random: Random, setup: Setup): Choices {
 
 /** Each sequence uses only some kinds of step, so that those kinds meet more often (swarm testing). */
 function someKinds(random: Random, kinds: readonly StepKind[]): readonly StepKind[] {
-  return [pickWeighted(random, kinds), ...kinds.filter(() => random.integer(3) === 0)];
+  return [
+    pickWeighted(random, kinds),
+    ...kinds.filter(({ weight }) => random.integer(weight + 3) < weight),
+  ];
 }
 
 export function generateSequence(seed: number): Sequence {
@@ -165,7 +194,8 @@ export function generateSequence(seed: number): Sequence {
   const { among } = choose;
   const commands = someKinds(random, COMMANDS);
   const faults = someKinds(random, FAULTS);
-  const faultShare = among(0, 0.2, 0.4, 0.7);
+  const pace = pickWeighted(random, PACES);
+  const faultShare = among(...pace.faultShares);
 
   const withPause = (step: Step, pauses: readonly string[]): readonly Step[] => {
     const pause = among(...pauses);
@@ -174,14 +204,14 @@ export function generateSequence(seed: number): Sequence {
   const commandSteps = (text: string): readonly Step[] => {
     const via = among(undefined, choose.zone());
     return withPause(
-      { ...parseStep(text), via, isInBackground: random.integer(4) === 0 },
-      PAUSES_AFTER_COMMAND,
+      { ...parseStep(text), via, isInBackground: random.float() < pace.backgroundShare },
+      pace.pausesAfterCommand,
     );
   };
 
   const steps: Step[] = [];
   let undos: string[] = [];
-  for (let count = 0; count < LENGTH; count++) {
+  for (let count = 0; count < pace.length; count++) {
     const meetsRecovery = faultShare > 0 && steps.at(-1)?.args[0] === 'end-1';
     const isFault = random.float() < (meetsRecovery ? FAULT_SHARE_IN_RECOVERY : faultShare);
     const [text = '', ...undo] = pickWeighted(random, isFault ? faults : commands).make(choose);
