@@ -194,6 +194,7 @@ export const PARTS: readonly Part[] = [
     runsBesidePrevious: true,
     jobs: 1,
     patterns: [
+      'simulation/owner/owner',
       'simulation/light-peers',
       'simulation/set-clocks',
       'simulation/federation-links',

@@ -19,6 +19,6 @@ describe('misbehaving adapters', () => {
 
   // This seed once found that a zone whose dial had thrown was never dialled again.
   it('leave a geo-replicated database running and protected', async () => {
-    assert.deepEqual(await runAdapterStorm(4), []);
+    assert.deepEqual(await runAdapterStorm(4, 'StatefulSet'), []);
   });
 });

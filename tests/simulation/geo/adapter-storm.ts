@@ -3,15 +3,18 @@
 import { pick } from '../../../runtime/index.ts';
 import { watchLines } from '../checkers.ts';
 import { ZONES } from '../zones/three-zones.ts';
-import { hasClaim, openStormShop } from './geo-shop.ts';
+import { hasClaim, openStormShop, type WorkloadShape } from './geo-shop.ts';
 
 const FAULT_CHANCE = 0.05;
 /** Several calls that were never answered may have to time out, one after the other. */
 const RECOVERY_TIMEOUT_MS = 600_000;
 
 /** Resolves with the violations. Once the faults stop, the database must run and be protected again. */
-export async function runAdapterStorm(seed: number): Promise<readonly string[]> {
-  const shop = await openStormShop(seed);
+export async function runAdapterStorm(
+  seed: number,
+  shape?: WorkloadShape,
+): Promise<readonly string[]> {
+  const shop = await openStormShop(seed, shape);
   const { zones, checker } = shop;
   const { violations } = checker;
   const random = zones.world.simulation.random.fork('storm');

@@ -24,7 +24,7 @@ export const geoClaim = (name: string) => ({
 });
 
 /** A StatefulSet's claim belongs to one zone. A Deployment's claim, as Compose creates it, is mirrored to all. */
-type WorkloadShape = 'StatefulSet' | 'Deployment';
+export type WorkloadShape = 'StatefulSet' | 'Deployment';
 
 /** Storms alternate between the shapes. */
 const shapeOfSeed = (seed: number): WorkloadShape =>
@@ -172,8 +172,8 @@ export async function openEmptyShop(seed: number, spec: object, officePeers = 1)
 }
 
 /** The shop of a storm, with automatic failover. */
-export const openStormShop = (seed: number): Promise<GeoShop> =>
-  openGeoShop(seed, true, 1, shapeOfSeed(seed));
+export const openStormShop = (seed: number, shape = shapeOfSeed(seed)): Promise<GeoShop> =>
+  openGeoShop(seed, true, 1, shape);
 
 /** Whether the database's claim exists in the primary zone, and is not Terminating. */
 export function hasClaim(shop: GeoShop): boolean {

@@ -1,0 +1,37 @@
+// Shrunk sequences of the simulated owner that once failed. CI replays all of them.
+
+export interface KeptSequence {
+  readonly sequence: string;
+  /** What was wrong. */
+  readonly found: string;
+  /** The planted bug that makes the sequence fail again. */
+  readonly plantedBug?: string;
+}
+
+export const KEPT_SEQUENCES: readonly KeptSequence[] = [
+  {
+    sequence: '1 files: move office; move paris',
+    found: "two moves delete a Deployment's claim",
+    plantedBug: 'standby-deletes-claim',
+  },
+  {
+    sequence: '1 files: evacuate aws',
+    found: 'the evacuation of the home zone deletes a claim',
+    plantedBug: 'standby-deletes-claim',
+  },
+  {
+    sequence: '8 files goal: off aws 120; wait end-1; isolate aws 5; isolate office 50; wait 30',
+    found: 'a home zone that returns while its successor is unreachable deletes a claim',
+    plantedBug: 'replayed-deletion',
+  },
+  {
+    sequence: '1 files goal: off aws 120; wait end+15; off office 50; wait end-1',
+    found: 'a mirror that lacks a claim becomes the home zone, and the claim is deleted everywhere',
+    plantedBug: 'incomplete-mirror',
+  },
+  {
+    sequence: '127 pg: evacuate aws &; wait 1; spread aws @office',
+    found: 'a spread that ends during a move strands a database',
+    plantedBug: 'spread-ends-during-move',
+  },
+];
