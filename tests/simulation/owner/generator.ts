@@ -97,32 +97,44 @@ const FAULTS: readonly StepKind[] = [
 ];
 
 /** Some pauses end just before a fault does, so that the next step meets the recovery from that fault. */
-const PAUSES_AFTER_FAULT = ['0', '3', '15', '45', 'end-1', 'end-1', 'end-1', 'end+15', 'end+15'];
+const OVERLAPPING_PAUSES = ['0', '3', '15', '45', 'end-1', 'end-1', 'end-1', 'end+15', 'end+15'];
 
 interface Pace {
   readonly weight: number;
   /** Commands and faults in a sequence, apart from the commands that undo others. */
   readonly length: number;
   readonly pausesAfterCommand: readonly string[];
+  readonly pausesAfterFault: readonly string[];
   /** The share of commands that are not waited for. */
   readonly backgroundShare: number;
   readonly faultShares: readonly number[];
 }
 
 const PACES: readonly Pace[] = [
+  // Faults in turn, each of which meets whatever the recovery from the last one has left behind.
+  {
+    weight: 2,
+    length: 4,
+    pausesAfterCommand: ['15'],
+    pausesAfterFault: ['end+15'],
+    backgroundShare: 0,
+    faultShares: [0.7, 0.9],
+  },
   // A patient owner, among many faults.
   {
-    weight: 3,
+    weight: 4,
     length: 6,
     pausesAfterCommand: ['0', '1', '3', '15', 'end-1'],
+    pausesAfterFault: OVERLAPPING_PAUSES,
     backgroundShare: 0.1,
     faultShares: [0.2, 0.5, 0.7],
   },
   // A hasty owner, whose commands race with each other.
   {
-    weight: 2,
+    weight: 4,
     length: 10,
     pausesAfterCommand: ['0', '0', '0', '0.3', '1', '10'],
+    pausesAfterFault: OVERLAPPING_PAUSES,
     backgroundShare: 0.5,
     faultShares: [0, 0, 0.15],
   },
@@ -215,7 +227,9 @@ export function generateSequence(seed: number): Sequence {
     const meetsRecovery = faultShare > 0 && steps.at(-1)?.args[0] === 'end-1';
     const isFault = random.float() < (meetsRecovery ? FAULT_SHARE_IN_RECOVERY : faultShare);
     const [text = '', ...undo] = pickWeighted(random, isFault ? faults : commands).make(choose);
-    steps.push(...(isFault ? withPause(parseStep(text), PAUSES_AFTER_FAULT) : commandSteps(text)));
+    steps.push(
+      ...(isFault ? withPause(parseStep(text), pace.pausesAfterFault) : commandSteps(text)),
+    );
     undos.push(...undo);
     const due = undos.filter(() => random.integer(3) === 0);
     undos = undos.filter((one) => !due.includes(one));

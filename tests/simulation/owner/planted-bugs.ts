@@ -25,7 +25,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       ['standby-release.js', 'if (!isShared)', 'if (true)'],
       ['deletion-records.js', 'CASCADING_DUTIES.includes(behalf.duty)', 'true'],
     ],
-    seed: 1,
+    seed: 27,
   },
   {
     name: 'replayed-deletion',
@@ -34,7 +34,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       MIRROR_DELETES_CLAIM,
       ['unreplicated-writes.js', '!recordsDeletions(records) || isRecorded(kv)', 'true'],
     ],
-    seed: 1,
+    seed: 8,
   },
   {
     name: 'incomplete-mirror',
@@ -44,7 +44,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       ['subscriber.js', "isInSync && key.kind !== 'Job'", 'false'],
       ['missing-objects.js', 'isRecorded || isEnding(mirror.object)', 'true'],
     ],
-    seed: 1,
+    seed: 45,
   },
   {
     name: 'spread-ends-during-move',
@@ -55,6 +55,6 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       ['spreading-actor.js', '!sameJson(known, planned)', 'false'],
       ['primary-plan.js', 'isSpreadEnding(facts) &&', 'false &&'],
     ],
-    seed: 1,
+    seed: 127,
   },
 ];
