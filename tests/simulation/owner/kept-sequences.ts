@@ -15,9 +15,8 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     plantedBug: 'standby-deletes-claim',
   },
   {
-    sequence: '1 files: evacuate aws',
+    sequence: '1 files goal: evacuate aws',
     found: 'the evacuation of the home zone deletes a claim',
-    plantedBug: 'standby-deletes-claim',
   },
   {
     sequence: '8 files goal: off aws 120; wait end-1; isolate aws 5; isolate office 50; wait 30',
@@ -30,7 +29,7 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     plantedBug: 'incomplete-mirror',
   },
   {
-    sequence: '127 pg: evacuate aws &; wait 1; spread aws @office',
+    sequence: '127 pg: evacuate writer &; wait 1; spread aws @office &; open writer @office',
     found: 'a spread that ends during a move strands a database',
     plantedBug: 'spread-ends-during-move',
   },
