@@ -13,8 +13,8 @@ import {
 } from './sequence.ts';
 import { SHORT_STANDBY_TIMEOUT_MS } from './world.ts';
 
-/** Commands and faults in a sequence, apart from the commands that undo others. */
-const LENGTH = 7;
+/** A second fault does the most harm while the zones recover from the first. */
+const FAULT_SHARE_IN_RECOVERY = 0.8;
 
 /** The random choices from which steps are made. */
 interface Choices {
@@ -24,6 +24,8 @@ interface Choices {
   readonly targetZone: () => string;
   readonly targetMachine: () => string;
   readonly machine: () => string;
+  /** Two zones. */
+  readonly link: () => string;
   readonly someZones: () => string;
   readonly app: () => string;
   /** The length of an outage in seconds: before a failover, beyond it, or beyond the replacement of a standby. */
@@ -45,7 +47,7 @@ const QUERIES = ['doctor', 'zones', 'zones late', 'move shop', 'protect shop', '
 
 const COMMANDS: readonly StepKind[] = [
   { weight: 5, make: ({ zone }) => [`move ${zone()}`] },
-  { weight: 3, make: ({ zone }) => withUndo('evacuate', 'open', zone()) },
+  { weight: 3, make: ({ targetZone }) => withUndo('evacuate', 'open', targetZone()) },
   { weight: 2, make: ({ someZones }) => [`spread ${someZones()}`] },
   { weight: 2, make: () => ['unspread', `spread ${ZONES.join()}`] },
   {
@@ -59,6 +61,8 @@ const COMMANDS: readonly StepKind[] = [
     make: ({ among, machine }) => withUndo(among('cordon', 'drain'), 'uncordon', machine()),
   },
   { weight: 1, make: () => ['apply extra'] },
+  { weight: 1, make: () => ['start-over'] },
+  { weight: 1, make: ({ app }) => [`drop-standby ${app()}`] },
   { weight: 1, make: ({ app, among }) => [`grow ${app()} ${among(2, 3, 4)}Mi`] },
   { weight: 1, make: ({ app }) => withUndo('stop', 'start', app()) },
   { weight: 1, make: ({ app }) => withUndo('delete', 'apply', app()) },
@@ -78,9 +82,7 @@ const FAULTS: readonly StepKind[] = [
   },
   {
     weight: 2,
-    make: ({ among, targetZone, zone, outage }) => [
-      `${among('cut', 'one-way')} ${among(targetZone(), zone())} ${zone()} ${outage()}`,
-    ],
+    make: ({ among, link, outage }) => [`${among('cut', 'one-way')} ${link()} ${outage()}`],
   },
   {
     weight: 2,
@@ -95,8 +97,48 @@ const FAULTS: readonly StepKind[] = [
 ];
 
 /** Some pauses end just before a fault does, so that the next step meets the recovery from that fault. */
-const PAUSES_AFTER_COMMAND = ['0', '0', '0', '0.3', '1', '3', '15', 'end-1'];
-const PAUSES_AFTER_FAULT = ['0', '3', '15', '45', 'end-1', 'end-1', 'end+15', 'end+15'];
+const OVERLAPPING_PAUSES = ['0', '3', '15', '45', 'end-1', 'end-1', 'end-1', 'end+15', 'end+15'];
+
+interface Pace {
+  readonly weight: number;
+  /** Commands and faults in a sequence, apart from the commands that undo others. */
+  readonly length: number;
+  readonly pausesAfterCommand: readonly string[];
+  readonly pausesAfterFault: readonly string[];
+  /** The share of commands that are not waited for. */
+  readonly backgroundShare: number;
+  readonly faultShares: readonly number[];
+}
+
+const PACES: readonly Pace[] = [
+  // Faults in turn, each of which meets whatever the recovery from the last one has left behind.
+  {
+    weight: 2,
+    length: 4,
+    pausesAfterCommand: ['15'],
+    pausesAfterFault: ['end+15'],
+    backgroundShare: 0,
+    faultShares: [0.7, 0.9],
+  },
+  // A patient owner, among many faults.
+  {
+    weight: 4,
+    length: 6,
+    pausesAfterCommand: ['0', '1', '3', '15', 'end-1'],
+    pausesAfterFault: OVERLAPPING_PAUSES,
+    backgroundShare: 0.1,
+    faultShares: [0.2, 0.5, 0.7],
+  },
+  // A hasty owner, whose commands race with each other.
+  {
+    weight: 4,
+    length: 10,
+    pausesAfterCommand: ['0', '0', '0', '0.3', '1', '10'],
+    pausesAfterFault: OVERLAPPING_PAUSES,
+    backgroundShare: 0.5,
+    faultShares: [0, 0, 0.15],
+  },
+];
 
 function pickWeighted<T extends { readonly weight: number }>(
   random: Random,
@@ -139,6 +181,7 @@ function createChoices(random: Random, setup: Setup): Choices {
     machine,
     targetZone: () => among('writer', zone()),
     targetMachine: () => among('writer-machine', machine()),
+    link: () => shuffled(random, ZONES).slice(0, 2).join(' '),
     someZones: () =>
       shuffled(random, ZONES)
         .slice(0, among(1, 2, 2, 3))
@@ -150,7 +193,10 @@ function createChoices(random: Random, setup: Setup): Choices {
 
 /** Each sequence uses only some kinds of step, so that those kinds meet more often (swarm testing). */
 function someKinds(random: Random, kinds: readonly StepKind[]): readonly StepKind[] {
-  return [pickWeighted(random, kinds), ...kinds.filter(() => random.integer(3) === 0)];
+  return [
+    pickWeighted(random, kinds),
+    ...kinds.filter(({ weight }) => random.integer(weight + 3) < weight),
+  ];
 }
 
 export function generateSequence(seed: number): Sequence {
@@ -160,7 +206,8 @@ export function generateSequence(seed: number): Sequence {
   const { among } = choose;
   const commands = someKinds(random, COMMANDS);
   const faults = someKinds(random, FAULTS);
-  const faultShare = among(0, 0.2, 0.4, 0.7);
+  const pace = pickWeighted(random, PACES);
+  const faultShare = among(...pace.faultShares);
 
   const withPause = (step: Step, pauses: readonly string[]): readonly Step[] => {
     const pause = among(...pauses);
@@ -169,17 +216,20 @@ export function generateSequence(seed: number): Sequence {
   const commandSteps = (text: string): readonly Step[] => {
     const via = among(undefined, choose.zone());
     return withPause(
-      { ...parseStep(text), via, isInBackground: random.integer(4) === 0 },
-      PAUSES_AFTER_COMMAND,
+      { ...parseStep(text), via, isInBackground: random.float() < pace.backgroundShare },
+      pace.pausesAfterCommand,
     );
   };
 
   const steps: Step[] = [];
   let undos: string[] = [];
-  for (let count = 0; count < LENGTH; count++) {
-    const isFault = random.float() < faultShare;
+  for (let count = 0; count < pace.length; count++) {
+    const meetsRecovery = faultShare > 0 && steps.at(-1)?.args[0] === 'end-1';
+    const isFault = random.float() < (meetsRecovery ? FAULT_SHARE_IN_RECOVERY : faultShare);
     const [text = '', ...undo] = pickWeighted(random, isFault ? faults : commands).make(choose);
-    steps.push(...(isFault ? withPause(parseStep(text), PAUSES_AFTER_FAULT) : commandSteps(text)));
+    steps.push(
+      ...(isFault ? withPause(parseStep(text), pace.pausesAfterFault) : commandSteps(text)),
+    );
     undos.push(...undo);
     const due = undos.filter(() => random.integer(3) === 0);
     undos = undos.filter((one) => !due.includes(one));
