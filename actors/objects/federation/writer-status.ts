@@ -44,12 +44,28 @@ const zoneReport = z.object({
   problem: z.string().max(2_500).optional(),
   /** The claims that hold the unreplicated data of this zone. */
   unreplicated: z.array(reportedName).max(16).readonly().optional(),
+  /** A claim that got its volume in this zone before the zones had agreed on another primary zone. */
+  unlisted: reportedName.optional(),
 });
 export type ReplicationReport = z.infer<typeof zoneReport>;
 export const replicationReport: NamespaceReport<ReplicationReport> = namespaceReport(
   'writers',
   zoneReport,
 );
+
+/** A zone whose volume the primary record lacks. Its pods can start, and it is replicated, once that zone is the primary. */
+export function unlistedVolumeOf(
+  records: Records,
+  namespace: string,
+  primary: PrimaryRecord,
+): { readonly zone: string; readonly claim: string } | undefined {
+  const [first] = (spreadOf(records, namespace)?.among ?? []).flatMap((zone) => {
+    const claim = replicationReport.read(records, zone, namespace)?.unlisted;
+    const isUnlisted = claim !== undefined && !Object.hasOwn(primary.claims, claim);
+    return isUnlisted && zone !== primary.zone ? [{ zone, claim }] : [];
+  });
+  return first;
+}
 
 export const protectionKey = ({ takeover, fence: automatic, claims }: PrimaryRecord): string =>
   hash64(
@@ -213,7 +229,11 @@ export function protectionOf(
   }
   const problem =
     primaryProblem(records, namespace, primary) ?? standbyProblem(records, namespace, primary);
-  return problem ?? failoverMode(view, records, namespace, primary);
+  if (problem !== undefined) return problem;
+  const unlisted = unlistedVolumeOf(records, namespace, primary);
+  if (unlisted === undefined) return failoverMode(view, records, namespace, primary);
+  const why = `the claim ${unlisted.claim} got its volume in ${unlisted.zone}, and is replicated once the other volumes have moved there`;
+  return lacking('Pending', why);
 }
 
 /** What would happen with a standby that is up to date. */

@@ -33,4 +33,9 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found: 'a spread that ends during a move strands a database',
     plantedBug: 'spread-ends-during-move',
   },
+  {
+    sequence:
+      '1002 files pg: start-over &; wait 1; evacuate writer &; wait 10; open writer @aws &; wait 10; delete pg @aws; wait 10; apply pg @paris',
+    found: 'two zones create their first volumes at once, and one claim is stranded',
+  },
 ];

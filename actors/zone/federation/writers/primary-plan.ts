@@ -12,7 +12,8 @@ import {
   type ReplicatedClaim,
   type PrimaryRecord,
 } from '../../../objects/federation/charter.ts';
-import { replicationReport } from '../../../objects/federation/writer-status.ts';
+import { runningZone } from '../../../objects/federation/run-once-zones.ts';
+import { replicationReport, unlistedVolumeOf } from '../../../objects/federation/writer-status.ts';
 import {
   failoverObstacle,
   geoWorkloads,
@@ -143,7 +144,10 @@ function standbyOf(facts: PrimaryFacts, charter: Charter, current: string | unde
   return allowed.find(isFit) ?? (isMember && charter.zones[current ?? ''] ? current : undefined);
 }
 
-/** The primary zone begins a move when it is evacuated or cannot start the pods, and cancels a move that cannot end. */
+/**
+ * The primary zone begins a move when it is evacuated, cannot start the pods, or lacks a volume that another zone has. It
+ * cancels a move that cannot end.
+ */
 function moveEventOf(
   facts: PrimaryFacts,
   charter: Charter,
@@ -156,8 +160,11 @@ function moveEventOf(
   if (phase === 'forced') return undefined;
   if (facts.isMoveStuck || obstacle !== undefined) return { type: 'cancel' };
   const allowed = allowedZones(facts, charter);
+  // Even a zone that is drained or leaving is a target if it has such a volume: all of them move on together.
+  const withUnlisted = unlistedVolumeOf(facts.records, facts.namespace, primary)?.zone;
   if (phase !== 'replicating') {
-    const canEnd = allowed.includes(move!.to) && unreachableMs(facts, move!.to) < TARGET_TIMEOUT_MS;
+    const isAllowed = allowed.includes(move!.to) || move!.to === withUnlisted;
+    const canEnd = isAllowed && unreachableMs(facts, move!.to) < TARGET_TIMEOUT_MS;
     return canEnd ? undefined : { type: 'cancel' };
   }
   const { from = '', type, isReturn } = primary.takeover ?? {};
@@ -167,6 +174,8 @@ function moveEventOf(
     allowed.includes(from) &&
     unreachableMs(facts, from) === 0;
   if (facts.isStranded === true && canReturn) return { type: 'move', to: from, isReturn: true };
+  if (withUnlisted !== undefined && unreachableMs(facts, withUnlisted) === 0)
+    return { type: 'move', to: withUnlisted };
   const isLeaving =
     charter.zones[zone]?.isDrained === true ||
     charter.namespaces[facts.namespace]?.leaving?.includes(zone) === true;
@@ -215,15 +224,19 @@ export function desiredPrimary(facts: PrimaryFacts, charter: Charter): PrimaryRe
   if (isSpreadEnding(facts) && (known === undefined || isSelfContained(facts, known)))
     return undefined;
   const workloads = geoWorkloads(view, namespace, known);
-  // A listed StatefulSet stays listed, or the home zone would start it beside its pods here.
+  const follows = (set: Stored<'StatefulSet'>): boolean => {
+    const { name } = set.metadata;
+    // A listed StatefulSet stays listed, or the home zone would start it beside its pods here.
+    if (known?.statefulSets.includes(name) === true) return true;
+    // An unreachable zone may have given it a volume that it has not reported.
+    const runsIn = runningZone(records, 'StatefulSet', set) ?? self;
+    const isUnknown = zones.some((zone) => zone.name === runsIn && !zone.isReachable);
+    return !isUnknown && workloads.some((one) => one.kind === 'StatefulSet' && one.name === name);
+  };
   const statefulSets = view
     .list('StatefulSet', namespace)
-    .map(({ metadata }) => metadata.name)
-    .filter(
-      (name) =>
-        known?.statefulSets.includes(name) === true ||
-        workloads.some((one) => one.kind === 'StatefulSet' && one.name === name),
-    );
+    .filter(follows)
+    .map(({ metadata }) => metadata.name);
   if (Object.keys(claims).length === 0 && (known === undefined || statefulSets.length === 0))
     return undefined;
   const standby = standbyOf(facts, charter, known?.standby);

@@ -1,6 +1,7 @@
 // What a zone reports to the others about its part in the replication of a namespace. Pure.
 
 import { isNodeReady } from '../../../kinds/core/node-status.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 import { ownZone, type PrimaryRecord } from '../../../objects/federation/charter.ts';
 import {
   lacksData,
@@ -9,10 +10,11 @@ import {
   UNREPLICATED_FROM,
 } from '../../../objects/federation/primary-record.ts';
 import { CLAIMS_LIMIT, type ReplicationReport } from '../../../objects/federation/writer-status.ts';
-import { nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
+import { isEnding } from '../../../objects/finalizers.ts';
+import { isStandby, nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import { nodeForStandby, nodesWithSpace, standbyObstacle } from './standby-nodes.ts';
 import { standbyReport, type StandbyObservation } from './takeover-plan.ts';
-import type { VolumeFacts } from './volume-plan.ts';
+import { geoVolumesOf, type VolumeFacts } from './volume-plan.ts';
 
 function unreplicatedClaims({ view, namespace, volumes }: VolumeFacts): readonly string[] {
   const isCopying = (source: string): boolean => {
@@ -26,6 +28,23 @@ function unreplicatedClaims({ view, namespace, volumes }: VolumeFacts): readonly
     const source = metadata.annotations?.[UNREPLICATED_FROM];
     return source === undefined || isCopying(source) ? [] : metadata.name;
   });
+}
+
+/** A volume that was ever replicated has a snapshot. If the record lacks that one, its claim has been deleted. */
+function unlistedClaim(
+  { view, namespace, volumes }: VolumeFacts,
+  { claims }: PrimaryRecord,
+): string | undefined {
+  const isUnlisted = (volume: Stored<'PersistentVolume'>): boolean => {
+    const { name = '' } = volume.spec?.claimRef ?? {};
+    const claim = view.get('PersistentVolumeClaim', namespace, name);
+    const status = volumes.get(volume.metadata.name);
+    const isInUse = claim?.spec?.volumeName === volume.metadata.name && !isEnding(claim);
+    const wasNeverReplicated =
+      !isStandby(volume) && status !== undefined && status.snapshot === undefined;
+    return isInUse && wasNeverReplicated && !Object.hasOwn(claims, name);
+  };
+  return geoVolumesOf(view, namespace).find(isUnlisted)?.spec?.claimRef?.name;
 }
 
 const lostNodeOf = ({ view }: VolumeFacts, { claims }: PrimaryRecord): string | undefined =>
@@ -77,6 +96,7 @@ export function zoneReportOf(
     .flatMap(([name, { id }]) => (volumes.get(id)?.snapshot === undefined ? [] : name))
     .slice(0, CLAIMS_LIMIT);
   const lostNode = isPrimary ? lostNodeOf(facts, primary) : undefined;
+  const unlisted = primary === undefined || isPrimary ? undefined : unlistedClaim(facts, primary);
   const report: ReplicationReport = {
     ...(primary !== undefined &&
       standbysOf(primary).includes(self) &&
@@ -85,6 +105,7 @@ export function zoneReportOf(
     ...(copied.length > 0 && { copied }),
     ...(lostNode !== undefined && { lostNode }),
     ...(unreplicated.length > 0 && { unreplicated }),
+    ...(unlisted !== undefined && { unlisted }),
   };
   return Object.keys(report).length === 0 ? undefined : report;
 }
