@@ -104,7 +104,7 @@ export function chooseCopy(
     );
   if (trash.unknown.length > 0 && mayBeBehind(newest))
     throw refused(
-      `The newest known data is ${copyText(newest)}, and a machine that did not respond may have later data. Retry when it is back, or add --copy ${newest.status.id}.`,
+      `The newest known data is ${copyText(newest)}, and a machine or zone whose copies are unknown may have later data. Retry once they are known, or add --copy ${newest.status.id}.`,
     );
   return newest;
 }

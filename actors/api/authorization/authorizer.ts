@@ -4,7 +4,12 @@ import type { PolicyRule } from 'kubernetes-types/rbac/v1.d.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 import type { User } from '../request/api-request.ts';
-import { byRemoteRole, remoteRoleRules, withInvitedUsers } from '../users/invited-roles.ts';
+import {
+  byRemoteRole,
+  remoteAdministratorsOf,
+  remoteRoleRules,
+  withInvitedUsers,
+} from '../users/invited-roles.ts';
 import type { Attributes, Authorizer, Decision } from './attributes.ts';
 import { authorizeNode, nodeOf } from './node-authorizer.ts';
 import { createRbacIndex, type RbacIndex } from './rbac-index.ts';
@@ -51,10 +56,10 @@ const isKeyToAll = (asked: Attributes): boolean =>
  * The administrators of another zone get only the copies of namespaces that they managed. The handlers check that,
  * because a namespace and its RoleBinding may be deleted before its copies.
  */
-const isTrashOfOtherZone = ({ groups }: User, asked: Attributes): boolean =>
+const isTrashOfOtherZone = (user: User, asked: Attributes): boolean =>
   asked.type === 'resource' &&
   TRASH_RESOURCES.includes(asked.resource) &&
-  groups.some((group) => /^zone:[^:]+:system:masters$/.test(group));
+  remoteAdministratorsOf(user) !== undefined;
 
 const ADMINISTRATORS_ONLY = 'this requires an administrator with full cluster rights';
 

@@ -57,6 +57,18 @@ function remoteRules(
   };
 }
 
+/** The group of the administrators of the user's zone, if the user is one of them and that is another zone. */
+export function remoteAdministratorsOf({ groups }: Pick<User, 'groups'>): string | undefined {
+  const zones = groups.flatMap((group) => /^zone:([^:]+):/.exec(group)?.[1] ?? []);
+  const invited = [FEDERATED_GROUP, groupOf({ role: 'admin', namespace: '' })];
+  const administered = zones.find(
+    (zone) =>
+      groups.includes(administratorsOf(zone)) ||
+      invited.every((group) => groups.includes(`zone:${zone}:${group}`)),
+  );
+  return administered && administratorsOf(administered);
+}
+
 /** Undefined unless the role of another zone's user allows the request. */
 export function byRemoteRole(
   index: RbacIndex,

@@ -13,6 +13,7 @@ import {
 } from '../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
+import { remoteAdministratorsOf } from '../../api/users/invited-roles.ts';
 import { provisionedVolume } from '../../node/storage/local/local-provisioning.ts';
 import type { NodeTrash } from '../../node/storage/trash/node-trash.ts';
 import {
@@ -143,7 +144,7 @@ const mayCreateClaims = ({ may }: ExtraRequest, namespace: string): boolean =>
 
 const mayUse = (request: ExtraRequest, { origin }: TrashEntry): boolean =>
   isOwnAdministrator(request) ||
-  request.user.groups.some((group) => origin?.administrators?.includes(group));
+  origin?.administrators?.includes(remoteAdministratorsOf(request.user) ?? '') === true;
 
 function pendingVolumes(
   view: Objects['view'],

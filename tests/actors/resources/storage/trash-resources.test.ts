@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { createAuthorization } from '../../../../actors/api/authorization/authorizer.ts';
 import type { ExtraVerb } from '../../../../actors/api/extra-resources.ts';
 import type { TrashEntry } from '../../../../actors/objects/storage/volume-trash.ts';
+import { FEDERATED_GROUP, groupOf } from '../../../../actors/objects/users/grants.ts';
 import { trashResources } from '../../../../actors/resources/storage/trash-resources.ts';
 import type { DeletedVolumeList } from '../../../../actors/resources/storage/trash-resources.ts';
 import type { Member } from '../../../../mesh/index.ts';
@@ -11,6 +12,11 @@ import { createSimulation } from '../../../../runtime/index.ts';
 import { createStoredObjects } from '../../node/containers/stored-objects.ts';
 
 const OF_PARIS = 'zone:paris:system:masters';
+
+/** The groups of a user whom paris has invited with this role, separated by commas. */
+const invitedInParis = (grant: Parameters<typeof groupOf>[0]): string =>
+  [FEDERATED_GROUP, groupOf(grant)].map((group) => `zone:paris:${group}`).join();
+const ADMIN_OF_PARIS = invitedInParis({ role: 'admin', namespace: '' });
 
 const entry = (id: string, administrators: string[]): TrashEntry => ({
   id,
@@ -63,10 +69,11 @@ async function createZone() {
   const { authorize } = createAuthorization(objects.view);
   const isAllowed = (group: string, verb: string, resource: string): boolean => {
     const asked = { verb, group: 'skein.dev', resource, subresource: '', namespace: '', name: '' };
-    return authorize({ name: 'ann', groups: [group] }, { type: 'resource', ...asked }).allowed;
+    return authorize({ name: 'ann', groups: group.split(',') }, { type: 'resource', ...asked })
+      .allowed;
   };
   const ask = (group: string, verb: ExtraVerb, plural: string, name = '') => {
-    const user = { name: 'ann', groups: [group] };
+    const user = { name: 'ann', groups: group.split(',') };
     const action = {
       verb,
       group: 'skein.dev',
@@ -106,7 +113,13 @@ describe('the trash in the API', () => {
     assert.equal(isAllowed('operators', 'create', 'volumemoves'), true);
     assert.deepEqual(rights('operators'), [false, false, false, false]);
     assert.deepEqual(rights('zone:paris:operators'), [false, false, false, false]);
-    assert.deepEqual(rights(OF_PARIS), [true, true, true, false]);
+    for (const group of [OF_PARIS, ADMIN_OF_PARIS])
+      assert.deepEqual(rights(group), [true, true, true, false]);
+    for (const grant of [
+      { role: 'admin', namespace: 'shop' },
+      { role: 'edit', namespace: '' },
+    ] as const)
+      assert.deepEqual(rights(invitedInParis(grant)), [false, false, false, false]);
     assert.deepEqual(rights('system:masters'), [true, true, true, true]);
   });
 
@@ -116,6 +129,7 @@ describe('the trash in the API', () => {
       (await list(group)).items.map(({ status }) => status.id);
     assert.deepEqual(await idsFor('system:masters'), ['000000000a', '000000000b']);
     assert.deepEqual(await idsFor(OF_PARIS), ['000000000a']);
+    assert.deepEqual(await idsFor(ADMIN_OF_PARIS), ['000000000a']);
     assert.deepEqual(await idsFor('zone:oslo:system:masters'), []);
     for (const id of ['000000000a', '000000000b'])
       await ask(OF_PARIS, 'delete', 'deletedvolumes', `${id}.up`);
