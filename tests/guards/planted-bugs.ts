@@ -220,6 +220,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/zone/federation/mirroring/unreplicated-writes', '!recordsDeletions(records) || isRecorded(kv)', 'true', 'actors/zone/federation/mirroring/unreplicated-writes'],
   ],
   'a spread ends': [
+    ['actors/zone/federation/mirroring/spreading', 'originalsReport.read(records, zone, namespace) !== undefined ||', '', 'actors/zone/federation/mirroring/spreading'],
     ['actors/zone/federation/mirroring/spreading', 'shared.writers === undefined', 'true', 'actors/zone/federation/mirroring/spreading'],
     ['actors/zone/federation/writers/primary-plan', 'isSelfContained(facts, known)', 'true', 'actors/zone/federation/writers/primary-plan'],
   ],

@@ -12,6 +12,8 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
+import { storeKey } from '../store/object-keys.ts';
+import { readOrigin } from './mirror-origins.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
 import { charterOf, ownZone, spreadOf, type ReplicatedClaim } from './charter.ts';
 import { creationOf, hasVolume, isEphemeral, volumeReports } from './volume-reports.ts';
@@ -162,6 +164,9 @@ export function zoneRefusal(
   const holders = zonesWithVolume(records, claim);
   if (holders.length > 0) return unlessHere(holders, 'has its volume in');
   const spread = spreadOf(records, namespace);
+  const key = storeKey({ kind: 'PersistentVolumeClaim', namespace, name });
+  if (spread === undefined && readOrigin(records, key) !== undefined)
+    return `persistentvolumeclaim "${name}" belongs to a namespace that this zone has left`;
   if (spread === undefined || !isMirrorable('PersistentVolumeClaim', claim)) return undefined;
   const future = usableZones(view, records, claim);
   if (future.length === 0) {

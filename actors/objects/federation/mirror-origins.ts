@@ -12,7 +12,7 @@ import type { StoreView } from '../../../consensus/index.ts';
 import type { ObjectKey } from '../../kinds/kinds.ts';
 import { storeKey } from '../store/object-keys.ts';
 import { mirrorModeOf } from './mirrored-kinds.ts';
-import { zonesPrefix } from './charter.ts';
+import { spreadOf, zonesPrefix } from './charter.ts';
 import { isWritingZone, primaryOfWorkload } from './primary-record.ts';
 
 export const originsPrefix = `${zonesPrefix}origins`;
@@ -66,5 +66,7 @@ export function runsElsewhere(view: Records, key: ObjectKey): boolean {
   const primary = primaryOfWorkload(view, key);
   if (primary !== undefined) return !isWritingZone(view, primary);
   const origin = readOrigin(view, storeKey(key));
-  return origin !== undefined && origin.isActedOnHere !== true;
+  if (origin === undefined) return false;
+  // The mirror of a namespace that this zone has left is about to be removed.
+  return origin.isActedOnHere !== true || spreadOf(view, key.namespace) === undefined;
 }

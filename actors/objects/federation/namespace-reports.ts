@@ -2,6 +2,7 @@
 //
 //   /skein/zones/counts/paris/shop/reports/kinds        the optional kinds that the zone mirrors
 //                                          /local       the objects that exist or run only in that zone
+//                                          /originals   whether the zone still has a home zone's objects
 //                                          /images      the loaded images that the namespace's workloads use
 //                                          /registries  the registries at which they use the zone's default credentials
 //                                          /addresses   the public addresses of Ingresses, Gateways and LoadBalancers

@@ -38,4 +38,10 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
       '1002 files pg: start-over &; wait 1; evacuate writer &; wait 10; open writer @aws &; wait 10; delete pg @aws; wait 10; apply pg @paris',
     found: 'two zones create their first volumes at once, and one claim is stranded',
   },
+  {
+    sequence:
+      '1031 pg: one-way aws paris 50; wait 45; spread paris @paris; off office 120; wait end-1; cut office aws 120; wait end+15; one-way office aws 120; wait 3; evacuate writer; wait 15',
+    found:
+      'a former home zone that leaves before its handover runs the database again, on an empty volume',
+  },
 ];

@@ -34,6 +34,7 @@ import { LOADED_PREFIX } from '../../../objects/images/loaded-images.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
+import { hasOriginals, originalsReport } from './former-home.ts';
 import { named } from './mirror-conflict.ts';
 
 export const REPORTS_DUTY = 'zone-reports';
@@ -59,6 +60,7 @@ function reconcile(view: ObjectView, records: StoreView, namespace: string): Pla
   // What stays here depends on the reported kinds, so those are written first.
   const reports = [
     kinds,
+    [originalsReport, hasOriginals(records, namespace) ? { hasOriginals: true } : {}] as const,
     ...(records.get(kindsReport.key(self, namespace)) === undefined
       ? []
       : ([
@@ -105,6 +107,7 @@ export const reportController = (store: Pick<Store, 'view' | 'watch'>): Controll
       const isCredentials =
         kind === 'Secret' &&
         `${key.namespace}/${key.name}` === imageSettings(store.view).credentials;
+      if (kind === 'Namespace' && change.object === undefined) return [key.name];
       if (kind === 'CustomResourceDefinition' || isCredentials) return allKeys();
       const isSpread = spreadOf(store.view, key.namespace) !== undefined;
       return isSpread && mayAlterReport(change) ? [key.namespace] : [];
@@ -130,6 +133,7 @@ export const reportController = (store: Pick<Store, 'view' | 'watch'>): Controll
         // An object becomes this zone's own when its origin is deleted, and a mirror when it gets one.
         watch(originsPrefix, (at, isDeleted) => {
           const key = parseStoreKey(at.slice(originsPrefix.length));
+          if (key?.kind === 'Namespace') return key.name;
           if (key === undefined || !mayStay(key.kind)) return undefined;
           const self = spreadOf(store.view, key.namespace)?.self ?? '';
           const isListed =

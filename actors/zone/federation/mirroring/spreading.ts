@@ -18,6 +18,7 @@ import type { Charter, SpreadNamespace } from '../../../objects/federation/chart
 import { chosenZones } from '../../../objects/federation/claim-zones.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
+import { originalsReport } from './former-home.ts';
 import { isJobFinished } from './missing-objects.ts';
 
 export type SpreadPlan =
@@ -112,6 +113,7 @@ export function planSpread(view: ObjectView, records: StoreView, namespace: stri
     (zone) =>
       zone === shared.writers?.zone ||
       zone === shared.writers?.move?.to ||
+      originalsReport.read(records, zone, namespace) !== undefined ||
       runsIn(records, zone, namespace) ||
       runsOnceIn(view, records, zone, namespace) ||
       hasDataIn(view, records, zone, namespace),

@@ -5,6 +5,7 @@ import { PLACEMENT_NAME } from '../../../../../actors/kinds/skein/placement.ts';
 import { charterOf } from '../../../../../actors/objects/federation/charter.ts';
 import { countsKey } from '../../../../../actors/objects/federation/zone-records.ts';
 import { mirroringDuties } from '../../../../../actors/zone/federation/mirroring/mirroring-duties.ts';
+import { planSpread } from '../../../../../actors/zone/federation/mirroring/spreading.ts';
 import { namespaceCollector } from '../../../../../actors/zone/replication/garbage-collection/namespace-collector.ts';
 import { controllerDuty } from '../../../../../actors/zone/duties/controller-actor.ts';
 import { createTiedClusters, SHOP, type TiedClusters } from './federated-clusters.ts';
@@ -95,6 +96,18 @@ describe('a Placement', () => {
     await zones.until('it has left', () => shared()?.zones?.join() === 'paris');
     await zones.run(10_000);
     assert.deepEqual(shared()?.writers, writers);
+  });
+
+  it('keeps a former home zone until its objects have become mirrors', async () => {
+    await zones.run(1_000);
+    zones.ties.cut('paris', 'office');
+    zones.share({ home: 'office', term: shared()!.term + 1 });
+    await zones.run(1_000);
+    await office().remove('Placement', PLACEMENT_NAME);
+    const plan = () => planSpread(office().objects.view, office().zone.memory.view, SHOP);
+    assert.deepEqual(plan(), { type: 'share', zones: ['office', 'paris'], leaving: ['paris'] });
+    zones.ties.heal('paris', 'office');
+    await zones.until('the spread can end', () => plan().type === 'end');
   });
 
   it('is deleted with its namespace, in every zone', async () => {
