@@ -37,16 +37,20 @@ interface Schedule {
 const clockText = (seconds: number): string =>
   new Date(seconds * 1_000).toISOString().slice(11, 16);
 
-function scheduleText({ spec, status }: Schedule): string {
+function settingsText({ spec }: Schedule): string {
   const { to, everySeconds, atSeconds, keep, volumes, freeze } = spec;
   const every =
     everySeconds % 3_600 === 0
       ? `${everySeconds / 3_600} h`
       : `${Number((everySeconds / 60).toFixed(1))} min`;
   const withVolumes = volumes ? `, with volumes${freeze ? ' and frozen pods' : ''}` : '';
-  const { madeAt, name, failedAt, why, by, gaps = [] } = status;
+  return `Every ${every}, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}; ${keep} ${keep === 1 ? 'is' : 'are'} kept.\n`;
+}
+
+function scheduleText(found: Schedule): string {
+  const { madeAt, name, failedAt, why, by, gaps = [] } = found.status;
   return [
-    `Every ${every}, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}; ${keep} ${keep === 1 ? 'is' : 'are'} kept.\n`,
+    settingsText(found),
     madeAt === undefined
       ? 'No backup has been made yet.\n'
       : `Last: ${name} at ${madeAt}, by ${by}.\n`,
@@ -108,7 +112,15 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
   const { client } = await session();
   if (spec.volumes === true) await assertVolumesLevel(client);
   const body = { apiVersion: 'skein.dev/v1', kind: 'BackupSchedule', spec };
+  const { items: [replaced] = [] } = await client
+    .json<{ readonly items?: readonly Schedule[] }>({ path: PATH })
+    .catch(() => ({ items: [] }));
   await client.json({ method: 'POST', path: PATH, body });
+  if (replaced !== undefined) terminal.err(`This replaces the schedule: ${settingsText(replaced)}`);
+  if (replaced !== undefined && given === undefined)
+    terminal.err(
+      'Warning: the existing backups need the earlier passphrase, so keep that one too. --passphrase-file sets a schedule with a passphrase that you have.\n',
+    );
   terminal.err('The first backup starts now. `skein doctor` reports failed and overdue backups.\n');
   if (spec.volumes === true) terminal.err(await unsavedText(client));
   if (given !== undefined) return;
@@ -160,7 +172,7 @@ export const backupScheduleCommand: Command = {
   examples: [
     'skein backup schedule /mnt/backups --at 03:00 > passphrase',
     'skein backup schedule s3://backups/skein --secret kube-system/bucket --every 6h',
-    'skein backup schedule /mnt/backups --volumes --freeze > passphrase',
+    'skein backup schedule /mnt/backups --volumes --freeze --passphrase-file passphrase',
     'skein backup schedule',
   ],
   run: schedule,

@@ -57,11 +57,33 @@ function periodText(zone: string, { spec: { keepSeconds } }: TrashSettings): str
     : `${subject} keep deleted volumes for ${durationText(keepSeconds)}, while their disks have space.\n`;
 }
 
+const copyLine = (copy: Copy): string => `${claimOfCopy(copy)}: ${copyText(copy)}\n`;
+
+/** Throws unless the user agrees, or there is nothing to erase. */
+async function confirmErasure(
+  { args, terminal, command }: Invocation,
+  copies: readonly Copy[],
+): Promise<void> {
+  if (copies.length === 0 || args.isSet('yes') === true) return;
+  terminal.err(copies.map(copyLine).join(''));
+  if (!terminal.isInteractive)
+    throw wrongUsage(
+      'This would erase these copies permanently. To do so without a terminal, add --yes.',
+      command.name,
+    );
+  await confirm(terminal, 'This erases the data permanently. Type yes to continue: ');
+}
+
 async function setPeriod(invocation: Invocation): Promise<void> {
   const { args, terminal, command } = invocation;
   if (args.text('namespace') !== undefined)
     throw wrongUsage('--keep applies to all namespaces: leave -n out.', command.name);
   const keepSeconds = args.text('keep') === 'off' ? 0 : secondsOf(invocation, 'keep');
+  const expiring = (await readTrash(invocation)).copies.filter(
+    ({ status }) =>
+      status.hasData && Date.now() - Date.parse(status.deletedAt) >= keepSeconds * 1_000,
+  );
+  await confirmErasure(invocation, expiring);
   const body = { apiVersion: 'skein.dev/v1', kind: 'TrashSettings', spec: { keepSeconds } };
   const { results, failures } = await askZones(invocation, (client) =>
     client.json<TrashSettings>({ method: 'POST', path: SETTINGS_PATH, body }),
@@ -97,6 +119,8 @@ export const volumesTrashCommand: Command = {
       value: 'DURATION',
       help: 'keep deleted volumes this long, such as 3d, and erase older ones; `off` keeps none',
     },
+    yes: { help: 'do not ask before --keep erases older copies' },
+    'all-namespaces': { short: 'A', help: 'all namespaces, as without -n' },
     output: { short: 'o', value: 'FORMAT', help: 'json or yaml' },
   },
   asksPeer: true,
@@ -120,7 +144,8 @@ export const volumesTrashCommand: Command = {
     if (items.length > 0) return terminal.out(formatTable([header, ...items.map(rowOf)]));
     const { client } = await session();
     const settings = await client.json<TrashSettings>({ path: `${SETTINGS_PATH}/zone` });
-    return terminal.err(`No deleted volumes were found. ${periodText('', settings)}`);
+    const where = trash.unknown.length > 0 ? ' on the machines that responded' : '';
+    return terminal.err(`No deleted volumes were found${where}. ${periodText('', settings)}`);
   },
 };
 
@@ -197,21 +222,18 @@ export const volumesPurgeCommand: Command = {
     const trash = await readTrash(invocation);
     terminal.err(unknownText(trash));
     const copies = await copiesToPurge(invocation, trash);
-    const lineOf = (copy: Copy): string => `${claimOfCopy(copy)}: ${copyText(copy)}\n`;
     if (copies.length === 0) terminal.err('No deleted volumes were found.\n');
-    else if (args.isSet('yes') !== true) {
-      const question = `${copies.map(lineOf).join('')}This erases the data permanently. Type yes to continue: `;
-      if (!terminal.isInteractive)
-        throw wrongUsage(
-          'Cannot ask for confirmation without a terminal: add --yes.',
-          command.name,
-        );
-      await confirm(terminal, question);
-    }
+    await confirmErasure(invocation, copies);
     await eachOf(invocation, copies, async (copy) => {
+      const { hasData, undeletingAs = '' } = copy.status;
+      const [namespace, name] = undeletingAs.split('/');
+      if (!hasData)
+        throw refused(
+          `Copy ${copy.status.id} was not erased: its data has gone back to claim ${undeletingAs}. Finish that with \`skein volumes undelete ${name} -n ${namespace}\`, and then delete the claim.`,
+        );
       const request = { method: 'DELETE', path: pathOfCopy(copy), timeoutMs: ERASE_TIMEOUT_MS };
       await zoneOfCopy(trash, copy).client.json(request);
-      terminal.out(`erased ${lineOf(copy)}`);
+      terminal.out(`erased ${copyLine(copy)}`);
     });
     if (trash.unknown.length > 0 && !isOneCopy)
       throw refused('Other copies may remain. Repeat this command when all machines respond.');

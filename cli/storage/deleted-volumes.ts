@@ -95,10 +95,6 @@ export async function readTrash(invocation: Pick<Invocation, 'args' | 'session'>
 export const unknownText = ({ unknown }: Pick<Trash, 'unknown'>): string =>
   unknown.map((what) => `Warning: the copies are unknown in ${what}\n`).join('');
 
-/** Whether the copy may lack writes that another copy of its volume has. */
-export const mayBeBehind = ({ status }: Copy): boolean =>
-  status.role === 'standby' || status.role === 'outdated-replica';
-
 const timeOf = (text: string | undefined): number => Date.parse(text ?? '') || 0;
 
 /** Compares two copies of one volume. When a copy was deleted says little: its machine may have been off. */

@@ -14,10 +14,10 @@ import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
 import { alreadyExists, isConflict, isForbidden, isNotFound, refused } from '../shell/failure.ts';
 import {
+  claimOfCopy,
   copyText,
   copyWithId,
   isCopyOf,
-  mayBeBehind,
   pathOfCopy,
   readTrash,
   unknownText,
@@ -84,6 +84,20 @@ const begunCopy = (
   { namespace, name }: UndeleteOptions,
 ): Copy | undefined => copies.find(({ status }) => status.undeletingAs === `${namespace}/${name}`);
 
+function noCopyText(
+  { copies, unknown }: Pick<Trash, 'copies' | 'unknown'>,
+  { namespace, claim }: UndeleteOptions,
+): string {
+  if (unknown.length > 0)
+    return `The trash has no known copy of claim ${namespace}/${claim}. Repeat this command once all copies are known, and before you deploy again.`;
+  const namesake = copies.find(({ status }) => status.origin?.claim === claim);
+  const hint =
+    namesake === undefined
+      ? '`skein volumes trash` lists what it has'
+      : `It has ${claimOfCopy(namesake)}: add -n ${namesake.status.origin?.namespace}`;
+  return `The trash has no copy of claim ${namespace}/${claim}. ${hint}.`;
+}
+
 /** The copy that an earlier run has begun with, else the user's choice, else the newest. Throws if there is none. Pure. */
 export function chooseCopy(
   trash: Pick<Trash, 'copies' | 'unknown'>,
@@ -98,20 +112,18 @@ export function chooseCopy(
   if (begun !== undefined) return begun;
   if (id !== undefined) return copyWithId(trash, id);
   const newest = trash.copies.find((copy) => isCopyOf(copy, namespace, claim));
-  if (newest === undefined)
+  if (newest === undefined) throw refused(noCopyText(trash, options));
+  // An unknown copy may be a later state of this volume, or the volume that this one has replaced.
+  if (trash.unknown.length > 0)
     throw refused(
-      `The trash has no ${trash.unknown.length > 0 ? 'known ' : ''}copy of claim ${namespace}/${claim}. \`skein volumes trash\` lists what it has; name another namespace with -n.`,
-    );
-  if (trash.unknown.length > 0 && mayBeBehind(newest))
-    throw refused(
-      `The newest known data is ${copyText(newest)}, and a machine or zone whose copies are unknown may have later data. Retry once they are known, or add --copy ${newest.status.id}.`,
+      `The newest known data is ${copyText(newest)}, but a machine or zone whose copies are unknown may have the data that you want. Retry once they are known, or add --copy ${newest.status.id}.`,
     );
   return newest;
 }
 
-const nameTaken = ({ namespace, claim, name }: UndeleteOptions): Error =>
+const nameTaken = ({ namespace, name }: UndeleteOptions): Error =>
   refused(
-    `Claim ${namespace}/${name} exists. Delete it first, or give the deleted data another name: skein volumes undelete ${claim} -n ${namespace} --as ${name}-undeleted`,
+    `Claim ${namespace}/${name} exists, so nothing was changed. To replace its data, choose a copy from \`skein volumes trash\`, delete the claim, and add --copy ID. To get a copy beside it, add --as ${name}-undeleted.`,
   );
 
 /** What is left of the deleted claim in a zone. Throws if the name belongs to a claim that stays. */

@@ -119,7 +119,7 @@ describe('the Compose shop in three zones', function () {
       const others = ZONES.filter((zone) => zone !== primary);
       await site().machine(primary).powerOff();
       await customer.orderAfter(Date.now());
-      const { lostSince = '', fencedAt = '' } = (await moveStatus(site(), standby))!.takeover!;
+      const { lostSince = '', fencedAt } = (await moveStatus(site(), standby))!.takeover!;
       for (const order of await missingOrders(site(), standby, DATABASE, keptOrders())) {
         const isReported =
           order.confirmedMs >= Date.parse(lostSince) && order.sentMs <= Date.parse(fencedAt);

@@ -120,7 +120,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   'a claim gets the data of a deleted volume': [
     ['actors/resources/storage/undelete-request', 'reserved !== undefined', 'false', 'actors/resources/storage/undelete-request'],
     ['actors/node/containers/volumes/disk/trash-directory', 'if (await exists(path))', 'if (false)', 'actors/node/storage/trash/trash-directory'],
-    ['cli/storage/undeletion', '&& mayBeBehind(newest)', '&& false', 'cli/storage/undeletion'],
+    ['cli/storage/undeletion', 'if (trash.unknown.length > 0)', 'if (false)', 'cli/storage/undeletion'],
   ],
   'a waiting pod is replaced for an undeleted claim': [
     ['cli/storage/undeletion', "status?.phase === 'Pending'", 'true', 'cli/storage/undeletion'],

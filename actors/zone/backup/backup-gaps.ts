@@ -58,8 +58,8 @@ export function gapText(gap: BackupGap): string {
 
 export const gapRemedy = (gap: BackupGap): string =>
   ({
-    torn: 'set the schedule again with --volumes --freeze, or give the claim the class geo-replicated, which is saved from snapshots',
-    'other-zone': `schedule backups with --volumes in ${zoneText(gap)} too${gap.isExpected === true ? ', unless it has a schedule' : "; then set this zone's schedule again, which makes this finding a note"}`,
+    torn: 'repeat your `skein backup schedule` command with --freeze and --passphrase-file, or give the claim the class geo-replicated, which is saved from snapshots',
+    'other-zone': `schedule backups with --volumes in ${zoneText(gap)} too${gap.isExpected === true ? ', unless it has a schedule' : "; then repeat this zone's `skein backup schedule` command with --passphrase-file, which makes this finding a note"}`,
     lost: 'restore the claim from its last good copy, or delete it',
     'block-device': 'save it with the tools of its storage system',
     deleting: 'if you need its present data, run skein backup FILE --volumes while its pod runs',

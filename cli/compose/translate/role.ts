@@ -56,6 +56,13 @@ function hasCompletedBefore({ deployed = [], name }: ServiceContext): boolean {
   );
 }
 
+/** A database that runs already does not become a task because its command has changed. */
+const isDeployedAsServer = ({ deployed = [], name, service }: ServiceContext): boolean =>
+  (service.volumes ?? []).some(({ read_only }) => read_only !== true) &&
+  deployed.some(
+    ({ kind, metadata }) => kind === 'Deployment' && metadata.labels?.[SERVICE_LABEL] === name,
+  );
+
 /** Whether the service runs to completion. */
 export function isOneShot(context: ServiceContext): boolean {
   const { service, extension } = context;
@@ -65,5 +72,6 @@ export function isOneShot(context: ServiceContext): boolean {
   if (service.deploy?.mode === 'replicated-job') return true;
   if (!neverRestarts(service) || isServer(context)) return false;
   if (conditions.includes('service_healthy') || runsServerProgram(context)) return false;
+  if (isDeployedAsServer(context)) return false;
   return hasCompletedBefore(context) || !(looksLikeDatabase(context) || isProjectPolicy(context));
 }

@@ -107,6 +107,16 @@ describe('a Compose project', () => {
     assert.deepEqual(planOf(await compose('up')), ['update web: settings, ports; it restarts']);
   });
 
+  it('keeps a deployed service that writes to a volume long-running when its command changes', async () => {
+    const db = { image: 'db:1', restart: 'no', volumes: ['data:/data:nocopy'] };
+    define({ db });
+    await compose('up');
+    define({ db: { ...db, command: ['serve', '--verbose'] } });
+    await compose('up');
+    assert.deepEqual(podOf('db')?.containers[0]!.args, ['serve', '--verbose']);
+    assert.deepEqual(view().list('Job'), []);
+  });
+
   it('changes nothing if one image cannot be pulled', async () => {
     define({ db: { image: 'db:1', volumes: ['data:/data'] }, web: { image: 'web:typo' } });
     const { code, err } = await attempt('up');

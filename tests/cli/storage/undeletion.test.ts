@@ -86,11 +86,12 @@ describe('an undeletion', () => {
   const chosen = (copies: readonly Copy[], unknown: readonly string[], id?: string): string =>
     chooseCopy({ copies, unknown }, { ...OPTIONS, id }).status.id;
 
-  it('takes a standby unasked only if every machine has responded', () => {
+  it('takes a copy unasked only if every machine has responded', () => {
     assert.equal(chosen([standby], []), 'standby');
     assert.throws(() => chosen([standby], ['m2']), /--copy standby/);
     assert.equal(chosen([standby], ['m2'], 'standby'), 'standby');
-    assert.equal(chosen([copy('primary'), standby], ['m2']), 'primary');
+    assert.equal(chosen([copy('primary'), standby], []), 'primary');
+    assert.throws(() => chosen([copy('primary'), standby], ['m2']), /--copy primary/);
     assert.throws(() => chosen([standby], [], 'other'), /no copy "other"/);
   });
 
