@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { packVolume } from '../../../../../actors/node/containers/volumes/disk/volume-archive.ts';
+import { TORN_MARK } from '../../../../../actors/objects/storage/torn-copy.ts';
 
 describe('the files of a volume', () => {
   const { PATH = '' } = process.env;
@@ -25,8 +26,9 @@ describe('the files of a volume', () => {
     return buffer(packVolume(directory));
   };
 
-  it('may change while they are read', async () => {
-    assert.equal((await packed('file changed as we read it')).toString(), 'files\n');
+  it('may change while they are read, which marks the copy as torn', async () => {
+    const expected = Buffer.concat([Buffer.from('files\n'), TORN_MARK]);
+    assert.deepEqual(await packed('file changed as we read it'), expected);
   });
 
   it('fail the backup if one cannot be read', async () => {
