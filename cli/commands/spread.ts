@@ -220,7 +220,13 @@ export const spreadCommand: Command = {
         client,
         namespace,
         known.length < 2 ? [] : [...new Set([...own, ...others])].sort(),
-      );
+      ).catch((error: unknown) => {
+        // The server's message says that nothing was changed, which is true only of this last request.
+        if (asFailure(error).status?.code !== 503) throw error;
+        throw refused(
+          `The Placement of ${namespace} was changed, but the zones' administrators could not be bound yet. Repeat this command.`,
+        );
+      });
     }
     if (known.length < 2) {
       terminal.out(
