@@ -129,11 +129,11 @@ const PACES: readonly Pace[] = [
     backgroundShare: 0.1,
     faultShares: [0.2, 0.5, 0.7],
   },
-  // A hasty owner, whose commands race with each other.
+  // A hasty owner, whose commands race with each other. After 3 s, a pod that a command has stopped is being replaced.
   {
     weight: 4,
     length: 10,
-    pausesAfterCommand: ['0', '0', '0', '0.3', '1', '10'],
+    pausesAfterCommand: ['0', '0', '3', '0.3', '1', '10'],
     pausesAfterFault: OVERLAPPING_PAUSES,
     backgroundShare: 0.5,
     faultShares: [0, 0, 0.15],

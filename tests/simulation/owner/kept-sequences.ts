@@ -29,7 +29,7 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     plantedBug: 'incomplete-mirror',
   },
   {
-    sequence: '127 pg: evacuate writer &; wait 1; spread aws @office &; open writer @office',
+    sequence: '2 pg: evacuate aws; wait 3; unspread',
     found: 'a spread that ends during a move strands a database',
     plantedBug: 'spread-ends-during-move',
   },
