@@ -66,6 +66,7 @@ describe('the source', () => {
       'actors/node/ingress/haproxy/haproxy-program.ts',
       'actors/node/storage/drbd/drbd-devices.ts',
 
+      'cli/client/https-transport.ts',
       'cli/compose/read/files.ts',
       'cli/dashboard/application/save-yaml.ts',
       'cli/streams/pod-command.ts',
