@@ -44,4 +44,8 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       'a former home zone that leaves before its handover runs the database again, on an empty volume',
   },
+  {
+    sequence: '3029 pg goal: move office; wait 10; start-over @paris',
+    found: 'the standby of a deleted claim and the pod of a new claim wait for each other',
+  },
 ];

@@ -56,6 +56,8 @@ export interface NodeVolumes extends PodVolumes {
   }[];
   /** Whether a pod on this node may use the claim, or has used it and has not surely ended. `besides` is the uid of a pod to ignore. */
   readonly isClaimUsed: (namespace: string, name: string, besides?: string) => Promise<boolean>;
+  /** As `isClaimUsed`, but a pod that still waits for the claim's volume does not count. */
+  readonly isClaimMounted: (namespace: string, name: string) => Promise<boolean>;
   /** Where a pod's volume has its files on this machine; undefined for a device, and while it is not mounted. */
   readonly findPath: (podUid: string, volume: string) => Promise<string | undefined>;
   /** Stops following the store; pods keep their present files. */
@@ -76,6 +78,25 @@ const SHUTDOWN_TIMEOUT_MS = 2_000;
 /** Node's timers are limited to 24 days; tokens are renewed sooner. */
 const LONGEST_WAIT_MS = 24 * 3_600_000;
 
+/** Whether the pod has neither started a container nor got the claim's volume. */
+function waitsForClaim(pod: Stored<'Pod'>, one: HeldPod | undefined, claim: string): boolean {
+  const {
+    phase = 'Pending',
+    initContainerStatuses = [],
+    containerStatuses = [],
+  } = pod.status ?? {};
+  const hasStarted = [...initContainerStatuses, ...containerStatuses].some(
+    ({ containerID = '' }) => containerID !== '',
+  );
+  const hasVolume = (pod.spec?.volumes ?? []).some(
+    ({ name, persistentVolumeClaim }) =>
+      persistentVolumeClaim?.claimName === claim &&
+      one !== undefined &&
+      volumesInPlace(one).has(name),
+  );
+  return phase === 'Pending' && !hasStarted && !hasVolume;
+}
+
 export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
   const { nodeName, hostIP, objects, disk, attached, clock } = options;
   const held = new Map<string, HeldPod>();
@@ -90,6 +111,9 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       ...[...held.values()].map(({ pod }) => pod),
     ].filter((pod) => pod.metadata.namespace === namespace && claimNamesOf(pod).includes(claim));
   const work: VolumeWork = { ...options, usersOf };
+  /** If a leftover pod is no longer in the store, its claims are unknown. Static pods have no claims. */
+  const hasUnknownPods = async (): Promise<boolean> =>
+    [...(await left)].some((uid) => !isStaticUid(uid));
 
   const hold = (pod: Stored<'Pod'>): HeldPod => {
     const uid = pod.metadata.uid;
@@ -230,11 +254,12 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
         ? ok([...new Set([...own.value, ...others.value])])
         : own;
     },
-    isClaimUsed: async (namespace, name, besides) => {
-      // If a leftover pod is no longer in the store, its claims are unknown. Static pods have no claims.
-      const isUnsure = [...(await left)].some((uid) => !isStaticUid(uid));
-      return isUnsure || usersOf(namespace, name).some(({ metadata }) => metadata.uid !== besides);
-    },
+    isClaimUsed: async (namespace, name, besides) =>
+      (await hasUnknownPods()) ||
+      usersOf(namespace, name).some(({ metadata }) => metadata.uid !== besides),
+    isClaimMounted: async (namespace, name) =>
+      (await hasUnknownPods()) ||
+      usersOf(namespace, name).some((pod) => !waitsForClaim(pod, held.get(pod.metadata.uid), name)),
     claimsInUse: () =>
       [...held.values()].flatMap((one) =>
         (one.pod.spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim }) => {

@@ -34,7 +34,7 @@ export interface LocalProvisionerArgs {
   readonly objects: Objects;
   readonly store: Pick<Store, 'view' | 'barrier'>;
   readonly backend: VolumeBackend;
-  readonly volumes: Pick<NodeVolumes, 'isClaimUsed'>;
+  readonly volumes: Pick<NodeVolumes, 'isClaimMounted'>;
 }
 
 /** KIND/NAMESPACE/NAME of a claim or a volume, or `SWEEP`. */
@@ -81,9 +81,16 @@ export function localProvisioner(args: LocalProvisionerArgs): QueueDefinition {
   };
 }
 
-/** When a claim is deleted, its volume may be released. Any other change of the claim changes the volume's origin. */
+/**
+ * When a claim is deleted, its volume may be released. Any other change of the claim changes the volume's origin. When a
+ * volume is deleted, the claim for which it was reserved may need a new one.
+ */
 function keysOf({ kind, key, object, previous }: ObjectChange): readonly Key[] {
   const own = object === undefined ? [] : [keyOf(kind, key.namespace, key.name)];
+  if (kind === 'PersistentVolume' && object === undefined) {
+    const { namespace, name } = (previous as Stored<typeof kind> | undefined)?.spec?.claimRef ?? {};
+    return [keyOf('PersistentVolumeClaim', namespace, name)];
+  }
   const claim = (object ?? previous) as Stored<'PersistentVolumeClaim'> | undefined;
   if (kind !== 'PersistentVolumeClaim' || claim === undefined) return own;
   return [...own, keyOf('PersistentVolume', '', claim.spec?.volumeName || localVolumeName(claim))];
@@ -238,7 +245,8 @@ async function remove(
 ): Promise<Result<unknown>> {
   const { backend, objects, volumes, reserved } = state;
   const { namespace = '', name: claim = '' } = volume.spec?.claimRef ?? {};
-  if (!keepsData && (await volumes.isClaimUsed(namespace, claim))) {
+  // A pod may wait for a later claim of the same name, which gets its volume only once this one is gone.
+  if (!keepsData && (await volumes.isClaimMounted(namespace, claim))) {
     return failed(new SkeinError('conflict', `a pod of this node may still use volume ${name}`));
   }
   reserved.delete(name);

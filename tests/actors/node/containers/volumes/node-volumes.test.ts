@@ -391,13 +391,17 @@ describe('the volumes of a node', () => {
       },
     });
     const pod = await bind([{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]);
+    assert.equal(await volumes.isClaimUsed('default', 'data'), true);
+    assert.equal(await volumes.isClaimMounted('default', 'data'), false);
     const [data] = await mountsOf(pod);
     assert.ok(statSync(data!.hostPath).isDirectory());
     await objects.remove('Pod', 'web');
+    assert.equal(await volumes.isClaimMounted('default', 'data'), true);
     assert.equal(await volumes.isClaimUsed('default', 'data'), true);
     await volumes.close();
     volumes = open(harness.reopen());
     assert.equal(await volumes.isClaimUsed('default', 'data'), true);
+    assert.equal(await volumes.isClaimMounted('default', 'data'), true);
     valueOf(await volumes.release('uid-web'));
     assert.equal(await volumes.isClaimUsed('default', 'data'), false);
   });
