@@ -217,7 +217,8 @@ describe('Jobs that run in any zone', () => {
     await world.until('it expires', () => ZONES.every((zone) => !world.job(zone, 'brief')));
   });
 
-  it('fail instead of starting again when a home zone that never knew them had them deleted', async () => {
+  /** The Job `orphan` runs in paris, and the new home zone office has never received it. */
+  async function orphanJob(): Promise<void> {
     world = await openJobZones(11);
     world.isolate('office');
     await world.until('the link is down', () =>
@@ -233,6 +234,28 @@ describe('Jobs that run in any zone', () => {
     await world.zones.pass(1_000);
     world.zones.heal();
     world.isolate('aws');
+    await world.until('the home zone moves', () => world.homeIn('paris') === 'office');
+    await world.zones.pass(10_000);
+    assert.equal(world.job('paris', 'orphan')?.status?.active, 1);
+  }
+
+  it('keep running, and start only once, when the next home zone never knew them', async () => {
+    await orphanJob();
+    world.zones.heal();
+    await world.until('all zones show it running', () =>
+      ZONES.every((zone) => world.job(zone, 'orphan')?.status?.active === 1),
+    );
+    assert.deepEqual(await started('orphan'), ['paris']);
+  });
+
+  it('fail instead of starting again when a user has accepted that the home zone lacks them', async () => {
+    await orphanJob();
+    const acceptance = {
+      apiVersion: 'skein.dev/v1',
+      kind: 'Acceptance',
+      metadata: { name: 'shop' },
+    };
+    await world.send('POST', '/apis/skein.dev/v1/acceptances', acceptance, 'paris');
     await world.until('paris deletes it', () => world.job('paris', 'orphan') === undefined);
     world.zones.heal();
     await world.until('it fails', () =>
