@@ -67,6 +67,10 @@ describe('a namespace with geo-replicated volumes', () => {
     shop.zones.of('office').crash(dead!, 'power');
     await shop.writesIn('aws');
     await shop.isProtected('CannotRun');
+    await shop.until(
+      'office has removed the pod of its lost machine',
+      () => shop.view('office').get('Pod', 'shop', 'db-0') === undefined,
+    );
     for (const zone of ZONES) {
       const findings = JSON.stringify(await shop.doctor(zone));
       match(findings, /aws took over from office/);
