@@ -1,53 +1,16 @@
 // A project's images stay at their digests until they are pulled, and the whole project can be rolled back.
 
 import assert from 'node:assert/strict';
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
+import { join } from 'node:path';
 import { pinnedName } from '../../../cli/compose/deploy/image-inspection.ts';
 import { isPullDue } from '../../../cli/compose/deploy/known-images.ts';
-import { REVISION_LABEL } from '../../../cli/compose/translate/names.ts';
 import { until } from '../../until.ts';
-import { runAs, type Person, type Ran } from '../api-server.ts';
-import { digestOf, ENDLESS, startComposeApi, type ComposeApi } from './compose-api.ts';
+import type { Ran } from '../api-server.ts';
+import { digestOf } from './compose-api.ts';
+import { useComposeProject } from './compose-project.ts';
 
 describe('a Compose project', () => {
-  let api: ComposeApi;
-  beforeEach(async () => {
-    api = await startComposeApi();
-    for (const name of ['web:latest', 'web:2', 'db:1', 'db:2'])
-      api.registry.set(name, { content: name });
-  });
-  afterEach(() => api.close());
-
-  function write(path: string, content: unknown): void {
-    mkdirSync(dirname(join(api.directory, path)), { recursive: true });
-    writeFileSync(
-      join(api.directory, path),
-      typeof content === 'string' ? content : JSON.stringify(content),
-    );
-  }
-  const define = (services: object): void =>
-    write('compose.yaml', { name: 'shop', services, volumes: { data: {} } });
-  function attempt(line: string, person: Person = {}): Promise<Ran> {
-    const environment = {
-      SKEIN_KUBECONFIG: join(api.directory, 'kubeconfig'),
-      HOME: api.directory,
-    };
-    return runAs({ directory: api.directory, environment, ...person }, [
-      'compose',
-      ...line.split(' '),
-    ]);
-  }
-  async function compose(line: string, person?: Person): Promise<Ran> {
-    const ran = await attempt(line, person);
-    assert.equal(ran.code, 0, ran.err);
-    return ran;
-  }
-  const view = (): ComposeApi['fixture']['options']['objects']['view'] =>
-    api.fixture.options.objects.view;
-  const podOf = (name: string, namespace = 'shop'): PodSpec | undefined =>
-    view().get('Deployment', namespace, name)?.spec?.template.spec;
+  const { api, write, define, attempt, compose, view, podOf } = useComposeProject();
   const imageOf = (name: string): string | undefined => podOf(name)?.containers[0]!.image;
   const pinned = (name: string, content = name): string => `${name}@${digestOf(content)}`;
   const planOf = ({ out }: Ran): readonly string[] =>
@@ -60,7 +23,7 @@ describe('a Compose project', () => {
     beforeEach(async () => {
       define({ web: { image: 'web:latest', volumes: ['data:/data:nocopy'] } });
       await compose('up');
-      api.registry.set('web:latest', { content: 'newer' });
+      api().registry.set('web:latest', { content: 'newer' });
     });
 
     it('keeps its digest through `up` and `down`, until `pull`', async () => {
@@ -84,8 +47,8 @@ describe('a Compose project', () => {
 
   it('adopts the digest that a pod runs without a record of it', async () => {
     const labels = { 'skein.dev/compose-project': 'shop' };
-    await api.fixture.json('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
-    await api.fixture.json('POST', '/api/v1/namespaces/shop/pods', {
+    await api().fixture.json('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
+    await api().fixture.json('POST', '/api/v1/namespaces/shop/pods', {
       metadata: { name: 'web', labels },
       spec: { containers: [{ name: 'web', image: 'web:latest' }] },
     });
@@ -93,7 +56,7 @@ describe('a Compose project', () => {
       'the pod has its image',
       () => view().get('Pod', 'shop', 'web')?.status?.containerStatuses !== undefined,
     );
-    api.registry.set('web:latest', { content: 'newer' });
+    api().registry.set('web:latest', { content: 'newer' });
     define({ web: { image: 'web:latest' } });
     await compose('up');
     assert.equal(imageOf('web'), pinned('web:latest'));
@@ -105,16 +68,6 @@ describe('a Compose project', () => {
     await compose('up');
     define({ web: { ...web, hostname: 'www', labels: { a: 'b' } } });
     assert.deepEqual(planOf(await compose('up')), ['update web: settings, ports; it restarts']);
-  });
-
-  it('keeps a deployed service that writes to a volume long-running when its command changes', async () => {
-    const db = { image: 'db:1', restart: 'no', volumes: ['data:/data:nocopy'] };
-    define({ db });
-    await compose('up');
-    define({ db: { ...db, command: ['serve', '--verbose'] } });
-    await compose('up');
-    assert.deepEqual(podOf('db')?.containers[0]!.args, ['serve', '--verbose']);
-    assert.deepEqual(view().list('Job'), []);
   });
 
   it('changes nothing if one image cannot be pulled', async () => {
@@ -129,7 +82,7 @@ describe('a Compose project', () => {
 
   it('gets a registry login only if the user agrees, and loses it with `down`', async () => {
     const image = 'registry.example/team/web:1';
-    api.registry.set(image, { content: 'private', password: 'secret' });
+    api().registry.set(image, { content: 'private', password: 'secret' });
     const auth = (password: string): object => ({
       auth: Buffer.from(`me:${password}`).toString('base64'),
     });
@@ -157,7 +110,10 @@ describe('a Compose project', () => {
   });
 
   it("uses a published image's health check only where another service waits for it", async () => {
-    api.registry.set('db:1', { content: 'db', config: { Healthcheck: { Test: ['CMD', 'ping'] } } });
+    api().registry.set('db:1', {
+      content: 'db',
+      config: { Healthcheck: { Test: ['CMD', 'ping'] } },
+    });
     define({
       db: { image: 'db:1' },
       worker: { image: 'db:1', depends_on: { db: { condition: 'service_healthy' } } },
@@ -249,105 +205,18 @@ describe('a Compose project', () => {
     assert.deepEqual(namespaces(), ['live', 'live-staging', 'tests']);
   });
 
-  it('ends a service before another takes over its volume, also in a rollback', async () => {
-    const db = { image: 'db:1', volumes: ['data:/data:nocopy'] };
-    define({ db });
-    await compose('up');
-    const events: string[] = [];
-    view().watch(['Deployment'], ({ key, object, previous }) => {
-      if (object === undefined || previous === undefined)
-        events.push(`${object ? 'create' : 'delete'} ${key.name}`);
-    });
-    define({ database: db });
-    assert.match((await compose('up')).out, /^stop +db: before database takes over its volume/m);
-    await compose('rollback');
-    assert.deepEqual(events.splice(0), [
-      'delete db',
-      'create database',
-      'delete database',
-      'create db',
-    ]);
-    define({ db, backup: db });
-    await compose('up');
-    assert.deepEqual(events.splice(0), ['create backup']);
-    define({ new: db, db: { image: 'db:1' }, backup: db });
-    await compose('up');
-    assert.equal(events[0], 'delete db');
-    assert.notEqual(podOf('db'), undefined);
-  });
-
-  for (const [from, to, line] of [
-    ['Job', 'Job', 'up'],
-    ['Job', 'Deployment', 'up'],
-    ['Deployment', 'Job', 'up'],
-    ['Job', 'Deployment', 'rollback 1'],
-  ] as const)
-    it(`ends a running ${from} before the ${to} of \`${line}\` starts`, async () => {
-      const version = (kind: string, command: string): void => {
-        const role = { 'x-skein': { job: kind === 'Job' } };
-        define({ db: { image: 'db:1', command, volumes: ['data:/data:nocopy'], ...role } });
-      };
-      if (line !== 'up') {
-        version(to, 'new');
-        await compose('up');
-      }
-      version(from, 'old');
-      await compose('up');
-      const annotations = { [ENDLESS]: 'true' };
-      const { metadata: own, spec } = view().list(from)[0]!;
-      const { template } = spec!;
-      const { json } = api.fixture;
-      if (from === 'Job') {
-        const jobs = '/apis/batch/v1/namespaces/shop/jobs';
-        await json('DELETE', `${jobs}/${own.name}`, { propagationPolicy: 'Background' });
-        const metadata = { name: own.name, labels: own.labels, annotations };
-        await json('POST', jobs, {
-          metadata,
-          spec: {
-            template: { metadata: { labels: { [REVISION_LABEL]: 'old' } }, spec: template.spec },
-          },
-        });
-      }
-      const pods = '/api/v1/namespaces/shop/pods';
-      const labels = template.metadata!.labels;
-      await json('POST', pods, {
-        metadata: { name: 'old', labels, annotations },
-        spec: template.spec,
-      });
-      const isOldRunning = (): boolean => view().get('Pod', 'shop', 'old') !== undefined;
-      const workloads = (): readonly string[] =>
-        [...view().list('Job'), ...view().list('Deployment')].map(
-          (one) => `${one.kind} ${one.spec!.template.spec!.containers[0]!.args![0]}`,
-        );
-
-      assert.deepEqual([workloads(), isOldRunning()], [[`${from} old`], true]);
-      version(to, 'new');
-      const overlaps: string[] = [];
-      view().watch(['Job', 'Deployment'], () => {
-        if (workloads().includes(`${to} new`) && isOldRunning()) overlaps.push(to);
-      });
-      const deploying = compose(line);
-      await until('the old workload is deleted', () => !workloads().includes(`${from} old`));
-      // A deployment that does not wait needs fewer requests than these to start the new version.
-      for (let request = 0; request < 5; request++) await compose('ps');
-      await json('DELETE', `${pods}/old`);
-      await deploying;
-      assert.deepEqual(overlaps, []);
-      assert.deepEqual(workloads(), [`${to} new`]);
-    });
-
   it('unloads no built image that another workload of the namespace names', async () => {
     define({ web: { image: 'web:2' } });
     await compose('up');
     const image = 'skein.invalid/shop/shop/web:used';
-    api.loaded.add(image).add('skein.invalid/shop/shop/web:unused');
+    api().loaded.add(image).add('skein.invalid/shop/shop/web:unused');
     const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'main', image }] } };
-    await api.fixture.json('POST', '/apis/batch/v1/namespaces/shop/cronjobs', {
+    await api().fixture.json('POST', '/apis/batch/v1/namespaces/shop/cronjobs', {
       metadata: { name: 'report' },
       spec: { schedule: '@daily', jobTemplate: { spec: { template } } },
     });
     await compose('up');
-    assert.deepEqual([...api.loaded], [image]);
+    assert.deepEqual([...api().loaded], [image]);
   });
 
   it('has environments with their own files, namespace and cluster', async () => {
@@ -377,7 +246,7 @@ describe('a Compose project', () => {
       name: 'shop',
       services: { wiki: { image: 'web:2' }, db: { image: 'db:1' } },
     });
-    const elsewhere = { directory: join(api.directory, 'wiki') };
+    const elsewhere = { directory: join(api().directory, 'wiki') };
     for (const verb of ['stop', 'restart', 'down -v', 'rollback'])
       assert.match((await attempt(verb, elsewhere)).err, /these files lack: blog/, verb);
     assert.deepEqual(
