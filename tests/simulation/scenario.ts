@@ -25,7 +25,12 @@ import { watchLeadership, type Leadership } from './leadership.ts';
 import { noFaults } from './simulated-container-driver.ts';
 import { checkSlices, setFullPeers } from './slice-checker.ts';
 import { createWriters, disturbWriters, judgeWriters } from './single-writers.ts';
-import { createDeployment, createLocalWriter } from './steady-workloads.ts';
+import {
+  checkDatabaseClaims,
+  createComposeDatabase,
+  createDeployment,
+  createLocalWriter,
+} from './steady-workloads.ts';
 import { judgeWatcher, startWatcher, type ApiWatcher } from './watching.ts';
 import { labelOf, startWorkload, type Workload } from './workload.ts';
 import { DUTY_PREFIX } from '../../actors/zone/duties/duty.ts';
@@ -114,6 +119,7 @@ export async function runScenario(options: ScenarioOptions): Promise<Report> {
   judgeWriters(cluster, judge.wrong);
   const judgeHarm = checkHarm(cluster, judge.wrong);
   checkSlices(cluster, judge.wrong);
+  checkDatabaseClaims(cluster, judge.wrong);
   const run: Run = { cluster, judge, history, leadership };
 
   const random = simulation.random.fork('scenario');
@@ -211,7 +217,8 @@ async function boot(
   await must(cluster, judge, createWriters);
   await must(cluster, judge, createDeployment('steady', nodes));
   // A machine that leaves takes its local volumes with it.
-  if (!kinds.includes('leave')) await must(cluster, judge, createLocalWriter);
+  const databases = kinds.includes('leave') ? [] : [createLocalWriter, ...createComposeDatabase];
+  for (const creation of databases) await must(cluster, judge, creation);
   for (let i = 1; i <= deployments; i++) {
     await must(cluster, judge, {
       method: 'POST',
