@@ -18,6 +18,8 @@ export interface ReadyVolume {
   readonly fileBytes?: number;
   /** Whether the peer generates the volume's files, as from a ConfigMap. */
   readonly isGenerated?: boolean;
+  /** The name of the PersistentVolume that the volume's claim was bound to. */
+  readonly persistentVolume?: string | undefined;
   readonly path: string;
   readonly isReadOnly: boolean;
   /** Whether only pods use the volume's path. */

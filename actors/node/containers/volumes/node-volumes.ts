@@ -12,7 +12,7 @@ import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { imageSourceOf } from '../../../kinds/pod/pod-images.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
-import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
+import { claimNameOf, claimNamesOf } from '../../../objects/storage/volume-claims.ts';
 import { fileReferences, refersTo } from '../pod/pod-references.ts';
 import { containersOf } from '../pod/pod-state.ts';
 import type { PodVolumes, VolumeUsage } from './pod-volumes.ts';
@@ -56,8 +56,8 @@ export interface NodeVolumes extends PodVolumes {
   }[];
   /** Whether a pod on this node may use the claim, or has used it and has not surely ended. `besides` is the uid of a pod to ignore. */
   readonly isClaimUsed: (namespace: string, name: string, besides?: string) => Promise<boolean>;
-  /** As `isClaimUsed`, but a pod that still waits for the claim's volume does not count. */
-  readonly isClaimMounted: (namespace: string, name: string) => Promise<boolean>;
+  /** As `isClaimUsed`, for one PersistentVolume. Pods that wait for a later claim of the name, or use it, do not count. */
+  readonly isVolumeMounted: (volume: Stored<'PersistentVolume'>) => Promise<boolean>;
   /** Where a pod's volume has its files on this machine; undefined for a device, and while it is not mounted. */
   readonly findPath: (podUid: string, volume: string) => Promise<string | undefined>;
   /** Stops following the store; pods keep their present files. */
@@ -78,8 +78,18 @@ const SHUTDOWN_TIMEOUT_MS = 2_000;
 /** Node's timers are limited to 24 days; tokens are renewed sooner. */
 const LONGEST_WAIT_MS = 24 * 3_600_000;
 
-/** Whether the pod has neither started a container nor got the claim's volume. */
-function waitsForClaim(pod: Stored<'Pod'>, one: HeldPod | undefined, claim: string): boolean {
+/** Whether the pod may have the PersistentVolume mounted through the claim. */
+function mayHaveMounted(
+  pod: Stored<'Pod'>,
+  one: HeldPod | undefined,
+  { claim, volume }: { readonly claim: string; readonly volume: string },
+): boolean {
+  const names = (pod.spec?.volumes ?? [])
+    .filter((source) => claimNameOf(pod, source) === claim)
+    .map(({ name }) => name);
+  const mounted = names.flatMap((name) => one?.volumes.get(name)?.persistentVolume ?? []);
+  if (mounted.length > 0) return mounted.includes(volume);
+  // An earlier run of this peer may have set it up.
   const {
     phase = 'Pending',
     initContainerStatuses = [],
@@ -88,13 +98,7 @@ function waitsForClaim(pod: Stored<'Pod'>, one: HeldPod | undefined, claim: stri
   const hasStarted = [...initContainerStatuses, ...containerStatuses].some(
     ({ containerID = '' }) => containerID !== '',
   );
-  const hasVolume = (pod.spec?.volumes ?? []).some(
-    ({ name, persistentVolumeClaim }) =>
-      persistentVolumeClaim?.claimName === claim &&
-      one !== undefined &&
-      volumesInPlace(one).has(name),
-  );
-  return phase === 'Pending' && !hasStarted && !hasVolume;
+  return phase !== 'Pending' || hasStarted || names.some((name) => one?.found.has(name) === true);
 }
 
 export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
@@ -257,9 +261,12 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
     isClaimUsed: async (namespace, name, besides) =>
       (await hasUnknownPods()) ||
       usersOf(namespace, name).some(({ metadata }) => metadata.uid !== besides),
-    isClaimMounted: async (namespace, name) =>
-      (await hasUnknownPods()) ||
-      usersOf(namespace, name).some((pod) => !waitsForClaim(pod, held.get(pod.metadata.uid), name)),
+    isVolumeMounted: async ({ metadata: { name: volume }, spec }) => {
+      const { namespace = '', name: claim = '' } = spec?.claimRef ?? {};
+      const mayUse = (pod: Stored<'Pod'>): boolean =>
+        mayHaveMounted(pod, held.get(pod.metadata.uid), { claim, volume });
+      return (await hasUnknownPods()) || usersOf(namespace, claim).some(mayUse);
+    },
     claimsInUse: () =>
       [...held.values()].flatMap((one) =>
         (one.pod.spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim }) => {

@@ -59,12 +59,15 @@ export async function setUpVolume(
   }
   const fileBytes = plan.value.type === 'files' ? bytesOfFiles(plan.value.files) : 0;
   if (isOverLimit(one, volume, fileBytes)) return notSetUp(volume, tooManyFileBytes());
+  const claim = claimNameOf(one.pod, volume) ?? '';
+  const bound = work.objects.get('PersistentVolumeClaim', one.pod.metadata.namespace, claim);
   const ready = await make(work, one, volume, plan.value);
   if (!ready.ok) return notSetUp(volume, ready.error);
   one.volumes.set(volume.name, {
     ...ready.value,
     fileBytes,
     isGenerated: plan.value.type === 'files',
+    persistentVolume: bound?.spec?.volumeName,
   });
   return ok(undefined);
 }

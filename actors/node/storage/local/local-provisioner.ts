@@ -34,7 +34,7 @@ export interface LocalProvisionerArgs {
   readonly objects: Objects;
   readonly store: Pick<Store, 'view' | 'barrier'>;
   readonly backend: VolumeBackend;
-  readonly volumes: Pick<NodeVolumes, 'isClaimMounted'>;
+  readonly volumes: Pick<NodeVolumes, 'isVolumeMounted'>;
 }
 
 /** KIND/NAMESPACE/NAME of a claim or a volume, or `SWEEP`. */
@@ -244,9 +244,7 @@ async function remove(
   { nowMs }: Moment,
 ): Promise<Result<unknown>> {
   const { backend, objects, volumes, reserved } = state;
-  const { namespace = '', name: claim = '' } = volume.spec?.claimRef ?? {};
-  // A pod may wait for a later claim of the same name, which gets its volume only once this one is gone.
-  if (!keepsData && (await volumes.isClaimMounted(namespace, claim))) {
+  if (!keepsData && (await volumes.isVolumeMounted(volume))) {
     return failed(new SkeinError('conflict', `a pod of this node may still use volume ${name}`));
   }
   reserved.delete(name);

@@ -390,18 +390,23 @@ describe('the volumes of a node', () => {
         claimRef: { namespace: 'default', name: 'data' },
       },
     });
+    const volumeNamed = (name: string) => ({
+      metadata: { name, namespace: '', uid: name },
+      spec: { claimRef: { namespace: 'default', name: 'data' } },
+    });
     const pod = await bind([{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }]);
     assert.equal(await volumes.isClaimUsed('default', 'data'), true);
-    assert.equal(await volumes.isClaimMounted('default', 'data'), false);
+    assert.equal(await volumes.isVolumeMounted(volumeNamed('disk')), false);
     const [data] = await mountsOf(pod);
     assert.ok(statSync(data!.hostPath).isDirectory());
+    assert.equal(await volumes.isVolumeMounted(volumeNamed('of-an-earlier-claim')), false);
     await objects.remove('Pod', 'web');
-    assert.equal(await volumes.isClaimMounted('default', 'data'), true);
+    assert.equal(await volumes.isVolumeMounted(volumeNamed('disk')), true);
     assert.equal(await volumes.isClaimUsed('default', 'data'), true);
     await volumes.close();
     volumes = open(harness.reopen());
     assert.equal(await volumes.isClaimUsed('default', 'data'), true);
-    assert.equal(await volumes.isClaimMounted('default', 'data'), true);
+    assert.equal(await volumes.isVolumeMounted(volumeNamed('disk')), true);
     valueOf(await volumes.release('uid-web'));
     assert.equal(await volumes.isClaimUsed('default', 'data'), false);
   });
