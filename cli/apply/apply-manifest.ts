@@ -136,6 +136,14 @@ export interface ApplyOptions {
   readonly isDryRun: boolean;
   /** Refuses to change fields of other managers. By default such fields are taken over, as in client-side apply. */
   readonly keepsOthers?: boolean;
+  /** Accepts an object that is being deleted. By default that is refused, since it disappears after all. */
+  readonly acceptsEnding?: boolean;
+}
+
+/** Whether the object is being deleted, unless the manifest has removed a finalizer to let that happen. */
+function isDoomed(live: ApiObject | undefined, { metadata }: ApiObject): boolean {
+  const [before = 0, after = 0] = [live?.metadata, metadata].map((one) => one?.finalizers?.length);
+  return metadata?.deletionTimestamp !== undefined && after >= before;
 }
 
 /**
@@ -160,7 +168,7 @@ function create(client: Client, placed: Placed, query: ApplyQuery): Promise<ApiO
 export async function applyManifest(
   client: Client,
   placed: Placed,
-  { isDryRun, keepsOthers = false }: ApplyOptions,
+  { isDryRun, keepsOthers = false, acceptsEnding = false }: ApplyOptions,
 ): Promise<Outcome> {
   const path = pathOf(placed.resource, placed.namespace, placed.manifest.name);
   const query = {
@@ -179,6 +187,8 @@ export async function applyManifest(
         contentType: 'application/apply-patch+yaml',
         body: wantedOf(placed, live !== undefined),
       });
+      if (!acceptsEnding && isDoomed(live, applied))
+        throw refused('it is being deleted, and will disappear. Try again when it is gone.');
       if (live === undefined) return 'created';
       if (isSame(live, applied)) return 'unchanged';
       if (!isDryRun || zoneOf(live) === '') return 'configured';

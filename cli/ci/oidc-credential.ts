@@ -4,7 +4,7 @@ import type { RoleBinding } from 'kubernetes-types/rbac/v1.d.ts';
 import type { Client } from '../client/client.ts';
 import { withQuery, type ApiList } from '../client/watch.ts';
 import { peerServers } from '../client/peer-servers.ts';
-import { knownZones } from '../federation/zone-choice.ts';
+import { knownZones, ownZoneOf } from '../federation/zone-choice.ts';
 import type { FederationContexts } from '../federation/zone-contexts.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 import { refused } from '../shell/failure.ts';
@@ -100,8 +100,8 @@ export async function createOidcCredential(
   const others = entry.authority === undefined ? [] : await otherPeers(client, entry);
   // Other zones know the user under this zone's prefix. A single zone may get another name when it is federated.
   const zones = await knownZones(client);
-  const own = zones.filter(({ status }) => zones.length > 1 && status?.state === 'here');
-  const users = [user, ...own.map(({ metadata }) => `zone:${metadata.name}:${user}`)];
+  const own = zones.length > 1 ? ownZoneOf(zones) : undefined;
+  const users = own === undefined ? [user] : [user, `zone:${own.metadata.name}:${user}`];
   const body: RoleBinding = {
     apiVersion: `${RBAC_GROUP}/v1`,
     kind: 'RoleBinding',

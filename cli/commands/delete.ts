@@ -3,14 +3,24 @@
 import { filedObjects } from '../apply/filed-objects.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { eachOf, namespaceFlag, selectorFlag } from '../shell/command.ts';
-import { isNotFound, wrongUsage } from '../shell/failure.ts';
+import { delay } from '../client/command-ports.ts';
+import type { Client } from '../client/client.ts';
+import { asFailure, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import { fullName, pathOf, targetsOf, type Resource } from '../client/resources.ts';
-import { waitUntil, withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
+import {
+  deletionObstacle,
+  waitUntil,
+  withQuery,
+  type ApiList,
+  type ApiObject,
+} from '../client/watch.ts';
+import { findOriginal } from '../federation/original-object.ts';
 import { parseSeconds } from '../shell/durations.ts';
 import { fileFlags } from './apply.ts';
 
 /** The time limit without --timeout, longer than common grace periods. */
 const WAIT_LIMIT_SECONDS = 3_600;
+const POLL_INTERVAL_MS = 500;
 /**
  * The propagation policies. Background, the default of Kubernetes' clients, deletes owners first and dependents
  * afterwards.
@@ -88,6 +98,43 @@ async function uidOf(invocation: Invocation, doomed: DeleteTarget): Promise<stri
   return found?.metadata?.uid;
 }
 
+interface Deletion extends DeleteTarget {
+  readonly uid: string | undefined;
+  /** The response to the request: the object, if it still existed then. */
+  readonly response: ApiObject;
+}
+
+/**
+ * Waits until the object is gone in the zone that performed the deletion. A mirror is removed as soon as the deletion
+ * begins, and a StatefulSet's claim may exist only in its primary zone.
+ */
+async function awaitOriginalGone(
+  client: Client,
+  { resource, namespace, name, response }: Deletion,
+  { untilMs, interrupted }: { readonly untilMs: number; readonly interrupted: AbortSignal },
+): Promise<void> {
+  const { creationTimestamp, deletionTimestamp, finalizers = [] } = response.metadata ?? {};
+  const isHeld = finalizers.length > 0 || resource.kind === 'Namespace';
+  if (deletionTimestamp === undefined || !isHeld) return;
+  const findObstacle = (): Promise<string | undefined> =>
+    findOriginal(client, pathOf(resource, namespace, name)).then(
+      (found) => {
+        const isSame =
+          found?.metadata?.creationTimestamp === creationTimestamp &&
+          found?.metadata?.deletionTimestamp === deletionTimestamp;
+        return isSame ? deletionObstacle(found) : undefined;
+      },
+      (error: unknown) => asFailure(error).message,
+    );
+  const what = `${fullName(resource, name)} to be gone`;
+  for (let why = await findObstacle(); why !== undefined; why = await findObstacle()) {
+    if (client.clock.monotonicMs() > untilMs)
+      throw refused(`Timed out waiting for ${what}. ${why}`);
+    client.note(`Waiting for ${what}. ${why}`);
+    await delay(client.clock, POLL_INTERVAL_MS, interrupted);
+  }
+}
+
 export const deleteCommand: Command = {
   name: 'delete',
   summary: 'Delete objects and wait until they are gone',
@@ -117,15 +164,16 @@ export const deleteCommand: Command = {
     const { client } = await invocation.session();
     const all = isByFile ? await byFile(invocation) : await byWords(invocation);
     if (all.length === 0 && !isByFile) terminal.err('No resources found\n');
-    const waiting: (DeleteTarget & { readonly uid: string | undefined })[] = [];
+    const waiting: Deletion[] = [];
     await eachOf(invocation, all, async (doomed) => {
       const { resource, namespace, name } = doomed;
       try {
         const uid = await uidOf(invocation, doomed);
-        await client.json({ method: 'DELETE', path: pathOf(resource, namespace, name), body });
+        const path = pathOf(resource, namespace, name);
+        const response = await client.json<ApiObject>({ method: 'DELETE', path, body });
         const shown = fullName(resource, name).replace('/', ' "');
         terminal.out(`${shown}" deleted\n`);
-        waiting.push({ ...doomed, uid });
+        waiting.push({ ...doomed, uid, response });
       } catch (error) {
         if (!isNotFound(error) || args.isSet('ignore-not-found') !== true) throw error;
       }
@@ -139,6 +187,7 @@ export const deleteCommand: Command = {
         (object) => object === undefined || object.metadata?.uid !== one.uid,
         `${fullName(one.resource, one.name)} to be gone`,
       );
+      await awaitOriginalGone(client, one, { untilMs: until, interrupted: terminal.interrupted });
     }
   },
 };

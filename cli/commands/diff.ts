@@ -37,7 +37,7 @@ async function versionsOf(client: Client, placed: Placed): Promise<Versions> {
       return response;
     },
   };
-  await applyManifest(listening, placed, { isDryRun: true });
+  await applyManifest(listening, placed, { isDryRun: true, acceptsEnding: true });
   return { live, applied: applied ?? live };
 }
 

@@ -3,9 +3,18 @@
 import { PLACEMENT_FIELDS, type PlacementSpec } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { delay } from '../client/command-ports.ts';
+import { throughOutage } from '../client/outage.ts';
+import { ownZoneOf } from '../federation/zone-choice.ts';
 import { handOverImages, leaveDataFlag } from '../images/image-handover.ts';
 import type { Command } from '../shell/command.ts';
-import { asFailure, EXIT, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
+import {
+  alreadyExists,
+  asFailure,
+  EXIT,
+  isNotFound,
+  refused,
+  wrongUsage,
+} from '../shell/failure.ts';
 import type { ZoneObject } from './zones.ts';
 
 const NAME = 'spread';
@@ -60,7 +69,10 @@ async function put<T>(client: Client, path: string, name: string, body: object):
     if (!isNotFound(error)) throw error;
     const { metadata } = body as { readonly metadata?: object };
     const made = { ...body, metadata: { ...metadata, name } };
-    return client.json<T>(sending('POST', path, made));
+    return client.json<T>(sending('POST', path, made)).catch((refusal: unknown) => {
+      if (!alreadyExists(refusal)) throw refusal;
+      return client.json<T>(sending('PATCH', `${path}/${name}`, body));
+    });
   }
 }
 
@@ -107,8 +119,15 @@ async function bindAdministrators(
   });
 }
 
-/** Returns the Placement once its status shows the zones' decision, or as it is at the timeout. */
-async function answered(client: Client, path: string, placed: Placement): Promise<Placement> {
+/**
+ * Returns the Placement once its status shows the zones' decision, or as it is at the timeout. Undefined once this zone
+ * no longer has it.
+ */
+async function awaitAgreement(
+  client: Client,
+  path: string,
+  placed: Placement,
+): Promise<Placement | undefined> {
   let found = placed;
   const isAnswered = (): boolean =>
     (found.status?.observedGeneration ?? 0) >= (placed.metadata.generation ?? 0) &&
@@ -116,7 +135,12 @@ async function answered(client: Client, path: string, placed: Placement): Promis
       true;
   for (let waited = 0; waited < AGREEMENT_TIMEOUT_MS && !isAnswered(); waited += POLL_INTERVAL_MS) {
     await delay(client.clock, POLL_INTERVAL_MS);
-    found = await client.json<Placement>({ path: `${path}/placement` });
+    try {
+      found = await client.json<Placement>({ path: `${path}/placement` });
+    } catch (error) {
+      if (isNotFound(error)) return undefined;
+      throw error;
+    }
   }
   return found;
 }
@@ -181,7 +205,8 @@ export const spreadCommand: Command = {
     const zones = named ?? (keepsZones ? await currentZones(client, namespace) : undefined);
     const isHome = ({ status }: ZoneObject): boolean =>
       status?.homeOf?.includes(namespace) === true;
-    const home = items.find(isHome) ?? items.find(({ status }) => status?.state === 'here');
+    const here = ownZoneOf(items);
+    const home = items.find(isHome) ?? here;
     const others = (zones ?? known).filter((zone) => zone !== home?.metadata?.name);
     const dropped = items.some(isHome)
       ? known.filter((zone) => named?.includes(zone) === false)
@@ -209,18 +234,20 @@ export const spreadCommand: Command = {
         ...settings,
       },
     };
+    const own = [here, home].flatMap((zone) => zone?.metadata?.name ?? []);
+    // A single zone is not bound yet, because it may get another name when it is federated.
+    const boundZones = known.length < 2 ? [] : [...new Set([...own, ...others])].sort();
+    const bind = async (): Promise<void> => {
+      if (args.isSet('no-admins') !== true) await bindAdministrators(client, namespace, boundZones);
+    };
+    // A zone that has left the namespace can no longer write to it.
+    const isLeaving = here !== home && dropped.includes(here?.metadata?.name ?? '');
+    if (isLeaving) await bind();
     const placed = await inNamespace(client, namespace, () =>
       put<Placement>(client, path, 'placement', body),
     );
-    if (args.isSet('no-admins') !== true) {
-      const here = items.find(({ status }) => status?.state === 'here');
-      const own = [here, home].flatMap((zone) => zone?.metadata?.name ?? []);
-      // A single zone is not bound yet, because it may get another name when it is federated.
-      await bindAdministrators(
-        client,
-        namespace,
-        known.length < 2 ? [] : [...new Set([...own, ...others])].sort(),
-      ).catch((error: unknown) => {
+    if (!isLeaving) {
+      await throughOutage(client, terminal.interrupted, bind).catch((error: unknown) => {
         // The server's message says that nothing was changed, which is true only of this last request.
         if (asFailure(error).status?.code !== 503) throw error;
         throw refused(
@@ -237,7 +264,14 @@ export const spreadCommand: Command = {
     const hasMirrors = items.some(
       ({ metadata, spec }) => others.includes(metadata?.name ?? '') && spec?.['witness'] !== true,
     );
-    const placement = await answered(client, path, placed);
+    const placement = await awaitAgreement(client, path, placed);
+    if (placement === undefined) {
+      if (!isLeaving) throw refused(`The Placement of ${namespace} was deleted meanwhile.`);
+      terminal.out(
+        `${namespace}: zone ${here?.metadata?.name} has left the namespace; use --zone ${home?.metadata?.name} to reach it\n`,
+      );
+      return EXIT.done;
+    }
     terminal.out(spreadText(namespace, placement, hasMirrors));
     for (const [field, value] of Object.entries(settings)) {
       if (value !== undefined && !(field in placed.spec))

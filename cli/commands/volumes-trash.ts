@@ -80,8 +80,8 @@ async function setPeriod(invocation: Invocation): Promise<void> {
     throw wrongUsage('--keep applies to all namespaces: leave -n out.', command.name);
   const keepSeconds = args.text('keep') === 'off' ? 0 : secondsOf(invocation, 'keep');
   const expiring = (await readTrash(invocation)).copies.filter(
-    ({ status }) =>
-      status.hasData && Date.now() - Date.parse(status.deletedAt) >= keepSeconds * 1_000,
+    ({ status, listedMs }) =>
+      status.hasData && listedMs - Date.parse(status.deletedAt) >= keepSeconds * 1_000,
   );
   await confirmErasure(invocation, expiring);
   const body = { apiVersion: 'skein.dev/v1', kind: 'TrashSettings', spec: { keepSeconds } };
@@ -104,7 +104,7 @@ function rowOf(copy: Copy): readonly string[] {
     size,
     placeOf(copy.zone, node),
     contentText(copy),
-    `${agoText(deletedAt, Date.now())} ago`,
+    `${agoText(deletedAt, copy.listedMs)} ago`,
     durationText(copy.status.remainingSeconds),
   ];
 }

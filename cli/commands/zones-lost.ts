@@ -5,6 +5,7 @@
 import type { Forecast } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { delay } from '../client/command-ports.ts';
+import { ownZoneOf } from '../federation/zone-choice.ts';
 import { handOverImages } from '../images/image-handover.ts';
 import { fetchForecast } from '../output/forecast-text.ts';
 import { formatTable } from '../output/table.ts';
@@ -48,7 +49,7 @@ function failoverOf(move: Move, zones: readonly ZoneObject[]): Failover {
     .toSorted((a, b) => (a.missing?.length ?? 0) - (b.missing?.length ?? 0));
   return {
     move,
-    to: best?.zone ?? nameOf(reachable.find(({ status }) => status?.state === 'here')!),
+    to: best?.zone ?? nameOf(ownZoneOf(zones)!),
   };
 }
 
@@ -86,19 +87,26 @@ function lossRows(
   ];
 }
 
+const recoveryText = (bypassed: readonly string[]): string =>
+  'The other voting zones have no majority, so this zone continues with its own vote.\n' +
+  bypassed
+    .map(
+      (zone) =>
+        `That also gives up the vote of ${zone}, which is unreachable. If ${zone} will return, wait for it: otherwise it may have to join again.\n`,
+    )
+    .join('');
+
 async function confirmLoss(
   { args, terminal }: Invocation,
   zone: string,
   rows: readonly (readonly string[])[],
-  needsRecovery: boolean,
+  recovery: string,
 ): Promise<void> {
   terminal.err(
     (rows.length === 0
       ? `No claim of a spread namespace loses data with ${zone}.\n`
       : formatTable([['CLAIM', 'LOSES'], ...rows])) +
-      (needsRecovery
-        ? 'The other voting zones have no majority, so this zone continues with its own vote.\n'
-        : '') +
+      recovery +
       `Namespaces that are not spread to this zone are unknown here. Those that only ${zone} had are lost.\n` +
       `${zone} will be removed from the federation. Make sure that its machines are off: a zone that is only cut off goes on by itself.\n`,
   );
@@ -183,7 +191,13 @@ async function giveUp(invocation: Invocation, zone: string): Promise<number> {
     );
   const voters = zones.filter(({ status }) => status?.votes === true);
   const needsRecovery = voters.filter((one) => !isSilent(one)).length <= voters.length / 2;
-  await confirmLoss(invocation, zone, lossRows(failovers, await forecast()), needsRecovery);
+  const bypassed = voters.filter((one) => isSilent(one) && one !== lost).map(nameOf);
+  await confirmLoss(
+    invocation,
+    zone,
+    lossRows(failovers, await forecast()),
+    needsRecovery ? recoveryText(bypassed) : '',
+  );
 
   if (needsRecovery) await changeZones(client, { recover: true });
   const started = await Promise.all(
@@ -211,9 +225,7 @@ async function giveUp(invocation: Invocation, zone: string): Promise<number> {
     );
     isServed &&= notReady === undefined;
   }
-  terminal.err(
-    stoppedText(stopped, nameOf(remaining.find(({ status }) => status?.state === 'here')!)),
-  );
+  terminal.err(stoppedText(stopped, nameOf(ownZoneOf(zones)!)));
   for (const other of zones.filter((one) => isSilent(one) && one !== lost))
     terminal.err(
       `${nameOf(other)} is unreachable too. If it will not return: skein zones lost ${nameOf(other)}\n`,

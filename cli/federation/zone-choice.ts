@@ -51,6 +51,13 @@ export async function knownZones(client: Client): Promise<readonly KnownZone[]> 
   }
 }
 
+/** The zone of the peer that lists them. While it is evacuated, its state hides that, but it has no server name. */
+export const ownZoneOf = <Zone extends Pick<KnownZone, 'spec' | 'status'>>(
+  zones: readonly Zone[],
+): Zone | undefined =>
+  zones.find(({ status }) => status?.state === 'here') ??
+  zones.find(({ spec, status }) => status?.state === 'drained' && spec?.serverName === undefined);
+
 /** The access to a zone through a peer of another zone. Undefined for that peer's own zone. */
 export function accessTo({ spec }: KnownZone, through: PeerAccess): PeerAccess | undefined {
   const { serverName, apiAuthority } = spec ?? {};

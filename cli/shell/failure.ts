@@ -61,6 +61,12 @@ export const isConflict = (error: unknown): boolean =>
 export const alreadyExists = (error: unknown): boolean =>
   error instanceof CommandFailure && error.status?.reason === 'AlreadyExists';
 
+/** Whether no peer responded, or the zone that has to decide could not. A later attempt may succeed. */
+export function isOutage(error: unknown): boolean {
+  const { exitCode, status } = asFailure(error);
+  return exitCode === EXIT.unreachable || status?.code === 503 || status?.code === 504;
+}
+
 /** Converts any thrown value to a failure with a message and a code. */
 export function asFailure(thrown: unknown): CommandFailure {
   if (thrown instanceof CommandFailure) return thrown;

@@ -3,7 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isAllowed } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
-import type { ZoneObject } from '../commands/zones.ts';
+import { knownZones, ownZoneOf } from '../federation/zone-choice.ts';
 import type { Invocation } from '../shell/command.ts';
 import { refused } from '../shell/failure.ts';
 import { POLL_INTERVAL_MS } from './claim-holder.ts';
@@ -67,14 +67,7 @@ export async function inZoneOfClaim<T>(
     zone === undefined ? invocation : await invocationIn(invocation, zone, claim.namespace);
   if (there !== undefined) return act(there);
   if (!isNew) throw refused(otherZoneText(zone!));
-  const { items } = await client.json<{ readonly items: readonly ZoneObject[] }>({
-    path: '/apis/skein.dev/v1/zones',
-  });
-  await chooseZone(
-    client,
-    claim,
-    items.find(({ status }) => status?.state === 'here')?.metadata?.name ?? null,
-  );
+  await chooseZone(client, claim, ownZoneOf(await knownZones(client))?.metadata.name ?? null);
   try {
     for (
       const endMs = performance.now() + MIRROR_TIMEOUT_MS;

@@ -3,7 +3,7 @@
 import type { DeletedVolume, DeletedVolumeList } from '../../actors/index.ts';
 import { groupBy } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
-import { knownZones } from '../federation/zone-choice.ts';
+import { knownZones, ownZoneOf } from '../federation/zone-choice.ts';
 import type { Invocation } from '../shell/command.ts';
 import { agoText } from '../shell/durations.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';
@@ -19,6 +19,8 @@ export interface ZoneClient {
 
 export interface Copy extends DeletedVolume {
   readonly zone: string;
+  /** The wall-clock time at which the copy was listed. */
+  readonly listedMs: number;
 }
 
 /** The results of the zones that responded. */
@@ -53,8 +55,8 @@ export async function askZones<T>(
     throw isNotFound(error) ? refused(`Cannot use the trash: ${OLD_PEER}.`) : error;
   });
   const known = args.text('zone') === undefined ? await knownZones(client) : [];
-  const others = known.filter(({ status }) => status?.state !== 'here');
-  const own = others.length === 0 ? undefined : known.find((zone) => !others.includes(zone));
+  const own = known.length > 1 ? ownZoneOf(known) : undefined;
+  const others = known.length > 1 ? known.filter((zone) => zone !== own) : [];
   const outcomes = await Promise.all(
     others.map(async ({ metadata: { name: zone } }) => {
       try {
@@ -81,7 +83,9 @@ export async function readTrash(invocation: Pick<Invocation, 'args' | 'session'>
   const { results, failures } = await askZones(invocation, (client) =>
     client.json<DeletedVolumeList>({ path: DELETED_VOLUMES_PATH, isOfOwnZone: true }),
   );
-  const copies = results.flatMap(({ zone, value }) => value.items.map((one) => ({ ...one, zone })));
+  const copies = results.flatMap(({ zone, client, value }) =>
+    value.items.map((one) => ({ ...one, zone, listedMs: client.clock.wallMs() })),
+  );
   const machines = results.flatMap(({ zone, value }) =>
     value.unknown.map(({ node, why }) => `machine ${placeOf(zone, node)}: ${why}`),
   );
@@ -127,15 +131,15 @@ export const isCopyOf = ({ status: { origin } }: Copy, namespace: string, claim:
 export const claimOfCopy = ({ status: { origin, volume } }: Copy): string =>
   origin === undefined ? volume : `${origin.namespace}/${origin.claim}`;
 
-export function contentText({ status }: Copy): string {
+export function contentText({ status, listedMs }: Copy): string {
   const { role, snapshotAt, undeletingAs } = status;
   if (undeletingAs !== undefined) return `being undeleted as ${undeletingAs}`;
-  const taken = snapshotAt === undefined ? '' : `, as of ${agoText(snapshotAt, Date.now())} ago`;
+  const taken = snapshotAt === undefined ? '' : `, as of ${agoText(snapshotAt, listedMs)} ago`;
   return `${role.replace('-', ' ')}${taken}`;
 }
 
 export const copyText = (copy: Copy): string =>
-  `copy ${copy.status.id} on ${placeOf(copy.zone, copy.status.node)} (${contentText(copy)}; deleted ${agoText(copy.status.deletedAt, Date.now())} ago)`;
+  `copy ${copy.status.id} on ${placeOf(copy.zone, copy.status.node)} (${contentText(copy)}; deleted ${agoText(copy.status.deletedAt, copy.listedMs)} ago)`;
 
 /** Throws if no machine that responded has the copy. */
 export function copyWithId(trash: Pick<Trash, 'copies'>, id: string): Copy {

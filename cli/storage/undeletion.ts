@@ -4,15 +4,24 @@
 //
 // The claim comes last, so that it never exists without its data.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { DeletedVolume, VolumeUndeletion } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
+import { delay, portsOf } from '../client/command-ports.ts';
 import type { ApiObject } from '../client/watch.ts';
 import { spreadCommand } from '../commands/spread.ts';
+import { findOriginal } from '../federation/original-object.ts';
 import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
-import { alreadyExists, isConflict, isForbidden, isNotFound, refused } from '../shell/failure.ts';
+import {
+  alreadyExists,
+  asFailure,
+  isConflict,
+  isForbidden,
+  isNotFound,
+  isOutage,
+  refused,
+} from '../shell/failure.ts';
 import {
   claimOfCopy,
   copyText,
@@ -23,7 +32,7 @@ import {
   unknownText,
   zoneOfCopy,
 } from './deleted-volumes.ts';
-import type { Copy, Trash } from './deleted-volumes.ts';
+import type { Copy, Trash, ZoneClient } from './deleted-volumes.ts';
 import { skeinPath } from './volume-reports.ts';
 
 const POLL_INTERVAL_MS = 250;
@@ -39,16 +48,25 @@ export interface UndeleteOptions {
   readonly timeoutMs: number;
 }
 
-/** Resolves when `why` returns nothing. Otherwise `why` says what is still missing, for the timeout's message. */
-type Await = (why: () => Promise<string | undefined>) => Promise<void>;
+/**
+ * Repeats `step`, also through an outage, until it returns nothing. Otherwise it says what is still missing, for the
+ * timeout's message.
+ */
+type Await = (step: () => Promise<string | void>) => Promise<void>;
 
 function awaitingUntil({ terminal }: Invocation, timeoutMs: number): Await {
-  const endMs = performance.now() + timeoutMs;
-  return async (why) => {
+  const { clock } = portsOf(terminal);
+  const endMs = clock.monotonicMs() + timeoutMs;
+  return async (step) => {
+    const why = (): Promise<string | void> =>
+      step().catch((error: unknown) => {
+        if (!isOutage(error)) throw error;
+        return asFailure(error).message.replace(/\.$/, '');
+      });
     for (let missing = await why(); missing !== undefined; missing = await why()) {
-      if (performance.now() > endMs || terminal.interrupted.aborted)
+      if (clock.monotonicMs() > endMs || terminal.interrupted.aborted)
         throw refused(`Not finished: ${missing}. Repeat this command to continue.`);
-      await delay(POLL_INTERVAL_MS);
+      await delay(clock, POLL_INTERVAL_MS);
     }
   };
 }
@@ -72,12 +90,23 @@ async function remove(client: Client, path: string, body?: object): Promise<void
   });
 }
 
+const isEnding = (object: ApiObject | undefined): boolean =>
+  object?.metadata?.deletionTimestamp !== undefined;
+
 const namespacePath = (namespace: string): string =>
   `/api/v1/namespaces/${encodeURIComponent(namespace)}`;
 const claimsPath = (namespace: string): string =>
   `${namespacePath(namespace)}/persistentvolumeclaims`;
 const claimPath = ({ namespace, name }: UndeleteOptions): string =>
   `${claimsPath(namespace)}/${encodeURIComponent(name)}`;
+
+const undeletionsPath = (namespace: string): string => skeinPath(namespace, 'volumeundeletions');
+
+const statusIn = async (
+  client: Client,
+  { namespace, name }: UndeleteOptions,
+): Promise<VolumeUndeletion['status'] | undefined> =>
+  (await find<VolumeUndeletion>(client, `${undeletionsPath(namespace)}/${name}`))?.status;
 
 const begunCopy = (
   { copies }: Pick<Trash, 'copies'>,
@@ -126,15 +155,27 @@ const nameTaken = ({ namespace, name }: UndeleteOptions): Error =>
     `Claim ${namespace}/${name} exists, so nothing was changed. To replace its data, choose a copy from \`skein volumes trash\`, delete the claim, and add --copy ID. To get a copy beside it, add --as ${name}-undeleted.`,
   );
 
-/** What is left of the deleted claim in a zone. Throws if the name belongs to a claim that stays. */
-async function remainsIn(client: Client, options: UndeleteOptions): Promise<string | undefined> {
+/** What is left of the deleted claim in the zones. Throws if the name belongs to a claim that stays. */
+async function remainsIn(
+  zones: Trash['zones'],
+  options: UndeleteOptions,
+): Promise<string | undefined> {
   const { namespace, name } = options;
-  if ((await find(client, namespacePath(namespace)))?.metadata?.deletionTimestamp !== undefined)
-    return `namespace ${namespace} is still being deleted`;
-  const claim = await find(client, claimPath(options));
-  if (claim === undefined) return undefined;
-  if (claim.metadata?.deletionTimestamp === undefined) throw nameTaken(options);
-  return `claim ${namespace}/${name} is still being deleted, because a pod uses it`;
+  const holders: ZoneClient[] = [];
+  for (const zone of zones) {
+    const { client } = zone;
+    if (isEnding(await find(client, namespacePath(namespace))))
+      return `namespace ${namespace} is still being deleted`;
+    const claim = await find(client, claimPath(options));
+    if (isEnding(claim))
+      return `claim ${namespace}/${name} is still being deleted, because a pod uses it`;
+    if (claim !== undefined) holders.push(zone);
+  }
+  for (const { client } of holders)
+    if ((await findOriginal(client, claimPath(options))) !== undefined) throw nameTaken(options);
+  return (
+    holders[0] && `zone ${holders[0].zone} has not learned of the deletion of ${namespace}/${name}`
+  );
 }
 
 /** Why it is too early to choose a copy: the newest may be on its way, or a standby still has the claim's name. Pure. */
@@ -163,9 +204,12 @@ async function settledTrash(
 ): Promise<Trash> {
   let trash = await readTrash(invocation);
   if (begunCopy(trash, options) !== undefined) return trash;
-  for (const { client } of trash.zones) await until(() => remainsIn(client, options));
+  await until(() => remainsIn(trash.zones, options));
   await until(async () => {
     trash = await readTrash(invocation);
+    const name = `${options.namespace}/${options.name}`;
+    if (trash.pending.some(({ claim, isLive }) => isLive && claim === name))
+      throw nameTaken(options);
     return whyUnsettled(trash, options);
   });
   return trash;
@@ -265,13 +309,27 @@ async function replaceWaitingPods(
   }
 }
 
+/** Names a zone that has the new claim, and does not know yet where its volume is. */
+async function zoneUnaware(
+  zones: Trash['zones'],
+  holder: Client,
+  options: UndeleteOptions,
+): Promise<string | undefined> {
+  const [holding] = (await statusIn(holder, options))?.zones ?? [];
+  for (const { zone, client } of holding === undefined ? [] : zones) {
+    const status = await statusIn(client, options);
+    if (status?.zones.includes(holding!) === false) return `zone ${zone} does not know the volume`;
+  }
+  return undefined;
+}
+
 /** Resolves with the copy that the claim is bound to. */
 export async function undeleteVolume(
   invocation: Invocation,
   options: UndeleteOptions,
 ): Promise<Copy> {
-  const { CLAIM_ZONES } = await import('../../actors/index.ts');
   const { terminal } = invocation;
+  const { CLAIM_ZONES } = await portsOf(terminal).loadModule(import('../../actors/index.ts'));
   const { namespace, claim, name } = options;
   const until = awaitingUntil(invocation, options.timeoutMs);
   const trash = await settledTrash(invocation, options, until);
@@ -283,9 +341,6 @@ export async function undeleteVolume(
 
   const { client: holder } = zoneOfCopy(trash, copy);
   const writer = await prepareNamespace(invocation, trash, copy, options, until);
-  const undeletions = skeinPath(namespace, 'volumeundeletions');
-  const statusIn = async (client: Client): Promise<VolumeUndeletion['status'] | undefined> =>
-    (await find<VolumeUndeletion>(client, `${undeletions}/${name}`))?.status;
   const body = {
     apiVersion: 'skein.dev/v1',
     kind: 'VolumeUndeletion',
@@ -293,24 +348,27 @@ export async function undeleteVolume(
   };
   const { status } = await holder.json<VolumeUndeletion>({
     method: 'POST',
-    path: undeletions,
+    path: undeletionsPath(namespace),
     body,
   });
   const volume = status.volume!;
   await until(async () => {
     const found = await find<DeletedVolume>(holder, pathOfCopy(copy));
     // A second run of this command may have finished meanwhile.
-    if (found === undefined ? (await statusIn(holder))?.volume === volume : !found.status.hasData)
+    if (
+      found === undefined
+        ? (await statusIn(holder, options))?.volume === volume
+        : !found.status.hasData
+    )
       return undefined;
     return `${copy.status.node} has not moved the data back: see skein describe pv ${volume}`;
   });
 
   // A mirror of the claim loses its `volumeName`, so the annotation keeps other zones from creating an empty volume.
-  const isSpread = status.zones.length > 0;
   const manifest = undeletedClaim(trash.copies, copy, options);
-  if (isSpread) manifest.metadata!.annotations![CLAIM_ZONES] = status.zones.join();
+  if (status.zones.length > 0) manifest.metadata!.annotations![CLAIM_ZONES] = status.zones.join();
   else manifest.spec!.volumeName = volume;
-  await create(writer, claimsPath(namespace), manifest);
+  await until(() => create(writer, claimsPath(namespace), manifest));
   await until(async () => {
     const found = await find<PersistentVolumeClaim>(holder, claimPath(options));
     const { volumeName = volume } = found?.spec ?? {};
@@ -324,24 +382,15 @@ export async function undeleteVolume(
   });
   if (copy.status.role !== 'volume') await replaceWaitingPods(invocation, holder, options);
 
-  if (isSpread) {
-    for (const { zone, client } of trash.zones) {
-      await until(async () => {
-        // A zone that the namespace is not spread to has no such claim.
-        const { zones = status.zones } = (await statusIn(client)) ?? {};
-        return zones.includes(status.zones[0]!)
-          ? undefined
-          : `zone ${zone} does not know the volume`;
-      });
-    }
-    // From now on the volume itself ties the claim to its zone.
-    await writer.json({
-      method: 'PATCH',
-      path: claimPath(options),
-      contentType: 'application/merge-patch+json',
-      body: { metadata: { annotations: { [CLAIM_ZONES]: null } } },
-    });
-  }
+  await until(() => zoneUnaware(trash.zones, holder, options));
+  // From now on the volume itself ties the claim to its zone.
+  const untie = {
+    method: 'PATCH',
+    path: claimPath(options),
+    contentType: 'application/merge-patch+json',
+    body: { metadata: { annotations: { [CLAIM_ZONES]: null } } },
+  };
+  await until(async () => void (await writer.json(untie)));
   await remove(holder, pathOfCopy(copy));
   return copy;
 }

@@ -45,6 +45,10 @@ export interface ZoneStatusReport {
   readonly zone: string;
   /** The version of the charter that the zone has. */
   readonly charter: number;
+  /** The recoveries of that charter, which tell whether two zones have diverged. Absent if there were none. */
+  readonly recoveries?:
+    | readonly { readonly zone: string; readonly after: number; readonly atMs: number }[]
+    | undefined;
   /** The format level of the zone's Raft log. */
   readonly level: number;
   /** Without a quorum the zone's pods and Services keep running, but the zone accepts no writes. */

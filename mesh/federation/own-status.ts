@@ -10,6 +10,7 @@ const DIGITS = 2;
 export interface OwnState {
   readonly zone: string;
   readonly charter: number;
+  readonly recoveries?: ZoneStatusReport['recoveries'];
   readonly level: number;
   readonly hasQuorum: boolean;
   readonly voters: readonly string[];

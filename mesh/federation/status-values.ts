@@ -16,6 +16,7 @@ const count = z.number().nonnegative();
 export const zoneReportSchema = z.object({
   zone: text,
   charter: count,
+  recoveries: z.array(z.object({ zone: text, after: count, atMs: count })).optional(),
   level: count,
   hasQuorum: z.boolean(),
   alivePeers: count,

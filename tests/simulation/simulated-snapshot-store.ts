@@ -1,5 +1,6 @@
 // A simulated snapshot store. The content of a tree is a list of numbered writes. It outlives the peers that use it.
 
+import { createHash } from 'node:crypto';
 import { contentOf, leadingSnapshot, termOf } from '../../actors/objects/storage/geo-protocol.ts';
 import { GEO_PROVISIONER, reservedBytes } from '../../actors/objects/storage/geo-volumes.ts';
 import type { SnapshotStore, StoredVolume } from '../../actors/objects/storage/snapshot-store.ts';
@@ -129,7 +130,8 @@ const livePath = (id: string, term: number): string => `/simulated/geo/${id}/liv
 /** `machine` must be unique among the machines that exchange snapshots. */
 export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotHost {
   const volumes = new Map<string, Volume>();
-  const trash = createSimulatedTrash<Volume>(GEO_PROVISIONER, '/simulated/geo', 'b');
+  const idPrefix = `b${createHash('sha256').update(machine).digest('hex').slice(0, 6)}`;
+  const trash = createSimulatedTrash<Volume>(GEO_PROVISIONER, '/simulated/geo', idPrefix);
   const copies = new Map<string, readonly Write[]>();
   const faults: SimulatedSnapshotHost['faults'] = {
     unsupported: undefined,
@@ -183,7 +185,7 @@ export function createSimulatedSnapshotHost(machine: string): SimulatedSnapshotH
           const volume = volumes.get(id);
           volumes.delete(id);
           if (volume === undefined || isEmpty(volume)) trash.put(id, undefined);
-          else trash.put(id, volume, contentOf(inspect(volume)));
+          else trash.put(id, volume, { ...contentOf(inspect(volume)), deletedMs: clock.wallMs() });
         }),
       undelete: (entry, id) =>
         later(() => {

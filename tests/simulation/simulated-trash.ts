@@ -14,7 +14,11 @@ const GIB = 2 ** 30;
 export interface SimulatedTrash<Data> {
   readonly port: VolumeTrash;
   /** `data` is undefined for a volume that has none. */
-  readonly put: (volume: string, data: Data | undefined, content?: VolumeContent) => void;
+  readonly put: (
+    volume: string,
+    data: Data | undefined,
+    content?: VolumeContent & { readonly deletedMs?: number },
+  ) => void;
   /** Undefined if the volume has got the data before. Throws if there is no such entry. */
   readonly take: (id: string, volume: string) => Data | undefined;
   readonly entries: () => readonly TrashEntry[];
@@ -24,7 +28,7 @@ export interface SimulatedTrash<Data> {
   readonly disk: { capacityBytes: number; otherBytes: number; entryBytes: number };
 }
 
-/** Ids begin with `idPrefix`, a hexadecimal digit that keeps the trashes of one machine apart. */
+/** Ids begin with `idPrefix`, a few hexadecimal digits that keep trashes apart. */
 export function createSimulatedTrash<Data>(
   provisioner: string,
   directory: string,
@@ -45,8 +49,8 @@ export function createSimulatedTrash<Data>(
       const origin = origins.get(volume);
       origins.delete(volume);
       if (data === undefined || origin?.details?.isEphemeral === true) return;
-      const id = idPrefix + String(++count).padStart(9, '0');
-      const record = { ...content, volume, origin, deletedMs: count, keptMs: 0 };
+      const id = idPrefix + String(++count).padStart(10 - idPrefix.length, '0');
+      const record = { deletedMs: count, ...content, volume, origin, keptMs: 0 };
       entries.set(id, { ...record, id, provisioner, directory, hasData: true });
       contents.set(id, data);
       listener?.changed();

@@ -13,6 +13,8 @@ import { charterKey, ownZone, spreadOf, type Spread } from '../../objects/federa
 import { handoverKey, holdsHome } from '../../objects/federation/home-zone.ts';
 import { isRunOfFollowingCronJob } from '../../objects/federation/job-assignments.ts';
 import { formatOrigin, originKey, originOf } from '../../objects/federation/mirror-origins.ts';
+import { areWritersStopped } from '../../objects/federation/move-phases.ts';
+import { isEnding } from '../../objects/finalizers.ts';
 import { mirrorModeIn } from '../../objects/federation/optional-kinds.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import type { Exchange } from '../exchange.ts';
@@ -68,12 +70,34 @@ function primaryOfDeletion(
   return id === undefined || isOther ? undefined : primary!.zone;
 }
 
+/** Refuses to delete a StatefulSet's claim in its primary zone, if that would leave its volume behind. */
+function checkClaimDeletion(
+  { store, objects }: ApiOptions,
+  { namespace, name }: ResourceRoute,
+): void {
+  const primary = primaryOf(store.view, namespace)!;
+  const listed = replicatedClaim(primary, name)!;
+  const claim = objects.view.get('PersistentVolumeClaim', namespace, name);
+  if (claim !== undefined && !isEnding(claim) && areWritersStopped(primary))
+    throw unavailable(
+      `the volumes of namespace ${namespace} are moving to another zone: nothing was changed, try again`,
+    );
+  const { claimRef } = objects.view.get('PersistentVolume', '', listed.id)?.spec ?? {};
+  const isReserved = claimRef !== undefined && claimRef.uid === undefined;
+  if (claim !== undefined || !isReserved || listed.claimUid !== undefined) return;
+  const why = `claim ${name} has had no pod since its data moved to zone ${primary.zone}. To delete the data, start its pod first, or run: skein delete pv ${listed.id} --zone ${primary.zone}`;
+  throw new StatusError(409, 'Conflict', why, {});
+}
+
 /** The remote zone that must perform this write, usually the home zone; undefined if the local zone performs it. */
 export function homeOfWrite(exchange: Exchange): string | undefined {
   const { gateway, route, request } = exchange;
-  if (gateway.federation === undefined || request.remoteOrigin !== undefined) return undefined;
+  if (gateway.federation === undefined) return undefined;
   const primary = primaryOfDeletion(gateway, route);
-  if (primary !== undefined) return primary === ownZone(gateway.store.view) ? undefined : primary;
+  const isPrimary = primary !== undefined && primary === ownZone(gateway.store.view);
+  if (isPrimary) checkClaimDeletion(gateway, route);
+  if (isPrimary || request.remoteOrigin !== undefined) return undefined;
+  if (primary !== undefined) return primary;
   const spread = spreadOfWrite(gateway, route);
   if (spread === undefined || spread.isHome) return undefined;
   return isOwn(exchange) ? undefined : spread.home;

@@ -64,6 +64,12 @@ export interface ReplicatedClaim {
   readonly className: string;
   readonly accessModes: readonly string[];
   readonly reclaimPolicy: string;
+  /**
+   * The uids by which the home zone knows the claim, if it is shared, and the namespace. A deletion record of either
+   * ends the volume, even in a zone that never had the claim. Releases up to 0.4.0 neither set nor read them.
+   */
+  readonly claimUid?: string | undefined;
+  readonly namespaceUid?: string | undefined;
   /** The claim was added after the others, and no standby has had it yet. A failover does not wait for it. */
   readonly isNew?: true | undefined;
   /**

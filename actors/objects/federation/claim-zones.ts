@@ -13,6 +13,7 @@ import type { StoreView } from '../../../consensus/index.ts';
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import type { ObjectView } from '../objects.ts';
 import { storeKey } from '../store/object-keys.ts';
+import { isOfDeletedClaim } from './deletion-records.ts';
 import { readOrigin } from './mirror-origins.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
 import { charterOf, ownZone, spreadOf, type ReplicatedClaim } from './charter.ts';
@@ -56,13 +57,16 @@ export function zonesWithVolume(records: Records, claim: Claim): readonly string
   const self = ownZone(records) ?? '';
   // A StatefulSet creates its claims in the zone that runs it, so only their names are the same everywhere.
   const created = isMirrorable('PersistentVolumeClaim', claim) ? creationOf(claim) : undefined;
+  const isMember = (zone: string): boolean => charterOf(records)?.zones[zone] !== undefined;
   const others = [...volumeReports(records, namespace, name)]
     .filter(
       ([zone, report]) =>
         zone !== self && report.hasVolume && report.created === (created ?? report.created),
     )
+    // A removed zone's report never changes. Its replicated volume has moved on, and was deleted since.
+    .filter(([zone, { isReplicated }]) => isMember(zone) || isReplicated !== true)
     .map(([zone]) => zone);
-  const members = others.filter((zone) => charterOf(records)?.zones[zone] !== undefined);
+  const members = others.filter(isMember);
   const present = [...(hasVolume(claim) ? [self] : []), ...members];
   return (present.length > 0 ? present : others).sort();
 }
@@ -126,9 +130,15 @@ export function usableZones(
 export const chooseZoneCommand = ({ metadata }: Claim, zone: string): string =>
   `skein annotate pvc ${metadata.name} -n ${metadata.namespace} --overwrite ${CLAIM_ZONES}=${zone}`;
 
-/** A claim that still has the class of its template would get a new, empty volume. */
-function replicaRefusal(listed: ReplicatedClaim | undefined, claim: Claim): string | undefined {
+/** Why the claim may not get the listed volume. With the class of its template, it would get a new, empty one. */
+function replicaRefusal(
+  records: Records,
+  listed: ReplicatedClaim | undefined,
+  claim: Claim,
+): string | undefined {
   const { namespace, name } = claim.metadata;
+  if (claim.status?.phase !== 'Bound' && isOfDeletedClaim(records, claim.metadata, listed))
+    return 'waits until the volume of a deleted claim of this name is gone';
   if (lacksData(listed)) return noDataText(namespace, name);
   const isOpen = listed !== undefined && claim.status?.phase !== 'Bound';
   return isOpen && claim.spec?.storageClassName !== listed.className
@@ -151,7 +161,8 @@ export function zoneRefusal(
   if (primaryZoneOf(view, records, claim) !== undefined) {
     const primary = primaryOf(records, namespace)!;
     const why =
-      writeRefusal(records, primary) ?? replicaRefusal(replicatedClaim(primary, name), claim);
+      writeRefusal(records, primary) ??
+      replicaRefusal(records, replicatedClaim(primary, name), claim);
     return why && `persistentvolumeclaim "${name}" ${why}`;
   }
   const unlessHere = (zones: readonly string[], verb: string): string | undefined =>

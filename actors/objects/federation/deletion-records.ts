@@ -18,7 +18,7 @@ import { isEnding } from '../finalizers.ts';
 import type { ObjectView, ObjectWrite } from '../objects.ts';
 import { objectKey, storeKey } from '../store/object-keys.ts';
 import type { Behalf } from '../store/write-origin.ts';
-import { charterOf, spreadOf, zonesPrefix } from './charter.ts';
+import { charterOf, spreadOf, zonesPrefix, type ReplicatedClaim } from './charter.ts';
 import { canBeMirrored, isMirrorable, namespaceOf } from './mirrored-kinds.ts';
 import { mirrorModeIn } from './optional-kinds.ts';
 
@@ -50,6 +50,20 @@ export const recordsDeletions = (records: Records): boolean =>
 
 export const deletedUids = (records: Records, key: ObjectKey): readonly string[] =>
   deletionRecordOf(key).read(records)?.uids ?? [];
+
+/** Whether a user has deleted the claim for which this replicated volume is listed, or the claim's namespace. */
+export function isOfDeletedClaim(
+  records: Records,
+  { namespace, name }: Pick<ObjectKey, 'namespace' | 'name'>,
+  listed: ReplicatedClaim | undefined,
+): boolean {
+  const isDeleted = (key: ObjectKey, uid: string | undefined): boolean =>
+    uid !== undefined && deletedUids(records, key).includes(uid);
+  return (
+    isDeleted({ kind: 'PersistentVolumeClaim', namespace, name }, listed?.claimUid) ||
+    isDeleted({ kind: 'Namespace', namespace: '', name: namespace }, listed?.namespaceUid)
+  );
+}
 
 /** The deleted uids of a namespace, by store key. */
 export const deletionsIn = (

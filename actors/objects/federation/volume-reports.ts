@@ -26,6 +26,8 @@ const volumeReportSchema = z.object({
   /** The claim's creation timestamp. */
   created: z.string(),
   hasVolume: z.boolean(),
+  /** The zone is the claim's primary zone. Releases up to 0.4.0 do not set it. */
+  isReplicated: z.literal(true).exactOptional(),
 });
 export type VolumeReport = RecordValue<typeof volumeReportSchema>;
 

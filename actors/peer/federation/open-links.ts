@@ -63,9 +63,11 @@ function ownState(store: Store, name: string): OwnState {
   const { view } = store;
   const { leader, voters, staleMs } = store.status();
   const upgrade = progressRecord.read(view);
+  const { version = 0, recoveries } = charterOf(view) ?? {};
   return {
     zone: ownZone(view) ?? name,
-    charter: charterOf(view)?.version ?? 0,
+    charter: version,
+    ...(recoveries !== undefined && { recoveries }),
     level: levelOf(view),
     hasQuorum: leader !== undefined && staleMs < QUORUM_AGE_MS,
     voters,

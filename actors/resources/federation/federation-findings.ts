@@ -1,6 +1,6 @@
 // The findings of `skein doctor` about lost zones, the removal of this zone, Placements and replicated volumes. Pure.
 
-import type { StoreView } from '../../../consensus/index.ts';
+import { levelWith, type StoreView } from '../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../mesh/index.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { inactiveValues } from '../../kinds/skein/placement-confirmation.ts';
@@ -11,6 +11,7 @@ import {
   takeoverText,
   unreplicatedClaims,
 } from '../../objects/federation/writer-status.ts';
+import { compareCharters } from '../../zone/federation/charter/lineage.ts';
 import { primaryOf } from '../../objects/federation/primary-record.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import {
@@ -66,6 +67,29 @@ function replicationFindings(
   return found;
 }
 
+/** A zone that was recovered without another, which had decided something meanwhile, never agrees with it again. */
+function divergenceFindings(
+  records: Pick<StoreView, 'get'>,
+  zones: readonly ZoneObservation[],
+): readonly FederationProblem[] {
+  const own = charterOf(records);
+  return zones.flatMap(({ name, isReachable, report }) => {
+    // Releases up to 0.4.0 report no recoveries.
+    const isKnown = isReachable && (report?.level ?? 0) >= levelWith('deletion-records');
+    if (own === undefined || report === undefined || !isKnown) return [];
+    const other = { version: report.charter, recoveries: report.recoveries };
+    if (compareCharters(own, other) !== 'parted') return [];
+    return {
+      check: 'zones',
+      severity: 'fault',
+      about: name,
+      sentence: `this zone and ${name} have diverged: one of them was recovered without the other, so their spread namespaces may run twice or not at all`,
+      remedy:
+        'run `skein token create --new-zone NAME` in the zone that was recovered, with the name of the other zone, and then `skein zones join` in the other zone',
+    };
+  });
+}
+
 export function federationFindings(
   view: ObjectView,
   records: Pick<StoreView, 'get'>,
@@ -98,6 +122,7 @@ export function federationFindings(
   const spread = Object.keys(charterOf(records)?.namespaces ?? {});
   return [
     ...outages,
+    ...divergenceFindings(records, zones),
     ...inactive,
     ...spread.flatMap((one) => replicationFindings(view, records, one, wallMs)),
   ];

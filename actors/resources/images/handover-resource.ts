@@ -34,9 +34,12 @@ export interface ImageHandoverStatus extends HandoverOutcome {
   readonly message?: string | undefined;
 }
 
-type Parts = Pick<PeerParts, 'mesh' | 'objects' | 'store' | 'work'>;
+type HandoverParts = Pick<PeerParts, 'mesh' | 'objects' | 'store' | 'work'>;
 
-const dependenciesOf = ({ mesh, objects, work }: Parts, clock: Clock): HandoverDependencies => ({
+const dependenciesOf = (
+  { mesh, objects, work }: HandoverParts,
+  clock: Clock,
+): HandoverDependencies => ({
   mesh,
   view: objects.view,
   storeReplica: work?.images?.storeReplica,
@@ -45,7 +48,7 @@ const dependenciesOf = ({ mesh, objects, work }: Parts, clock: Clock): HandoverD
 
 /** Has other machines copy the images that only this peer stores. */
 export async function handOverFromPeer(
-  parts: Parts,
+  parts: HandoverParts,
   clock: Clock,
   { peer, name }: { readonly peer: string; readonly name: string },
   timeoutMs: number,
@@ -58,7 +61,7 @@ export async function handOverFromPeer(
 
 /** Makes another zone's image one of this zone's own, as if the user had loaded it. False if that fails. */
 async function adoptImage(
-  { store }: Parts,
+  { store }: HandoverParts,
   { name, namespace, digest, blobs }: SpreadImage,
   { user, may }: ExtraRequest,
 ): Promise<boolean> {
@@ -71,7 +74,7 @@ async function adoptImage(
 }
 
 async function handOverFromZone(
-  parts: Parts,
+  parts: HandoverParts,
   clock: Clock,
   { zone, namespace }: { readonly zone: string; readonly namespace: string | undefined },
   timeoutMs: number,
@@ -94,7 +97,7 @@ async function handOverFromZone(
   return { ...outcome, remaining: [...outcome.remaining, ...foreign], message };
 }
 
-export const imageHandoverResource = (parts: Parts, clock: Clock): ExtraResource => ({
+export const imageHandoverResource = (parts: HandoverParts, clock: Clock): ExtraResource => ({
   plural: 'imagehandovers',
   singular: 'imagehandover',
   kind,

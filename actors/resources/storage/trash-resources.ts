@@ -1,30 +1,9 @@
-// The trash of volumes as API resources: the deleted volumes, their undeletion, and how long they are kept.
+// The trash of volumes as API resources: the deleted volumes, and how long they are kept.
 
-import { z } from 'zod';
-import type { Store } from '../../../consensus/index.ts';
-import type { Mesh } from '../../../mesh/index.ts';
-import {
-  asSkeinError,
-  failed,
-  mapConcurrently,
-  ok,
-  randomUuid,
-  SkeinError,
-} from '../../../runtime/index.ts';
-import type { Clock, Random, Result } from '../../../runtime/index.ts';
+import { mapConcurrently, ok } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
-import { remoteAdministratorsOf } from '../../api/users/invited-roles.ts';
-import { provisionedVolume } from '../../node/storage/local/local-provisioning.ts';
-import type { NodeTrash } from '../../node/storage/trash/node-trash.ts';
-import {
-  handleTrashRequest,
-  requestTrash,
-  type TrashRequest,
-} from '../../node/storage/trash/trash-protocol.ts';
-import { spreadOf } from '../../objects/federation/charter.ts';
-import { zonesWithVolume } from '../../objects/federation/claim-zones.ts';
-import { memberOfNode } from '../../objects/node-member.ts';
-import type { Objects } from '../../objects/objects.ts';
+import { isOfDeletedClaim } from '../../objects/federation/deletion-records.ts';
+import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
 import { isEnding } from '../../objects/finalizers.ts';
 import { GEO_PROVISIONER, isStandby } from '../../objects/storage/geo-volumes.ts';
 import { isBoundTo, nodeOfLocalVolume } from '../../objects/storage/volume-claims.ts';
@@ -39,16 +18,22 @@ import {
   DELETED_VOLUMES,
   undeletedFrom,
   undeletedVolumeName,
-  VOLUME_UNDELETIONS,
 } from '../../objects/storage/volume-trash.ts';
 import type { TrashEntry, VolumeOrigin } from '../../objects/storage/volume-trash.ts';
 import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
-import { parseSpec, zoneSettings } from '../zone-settings.ts';
-import { classOfEntry, planUndeletion, storageOfEntry } from './undelete-request.ts';
+import { zoneSettings } from '../zone-settings.ts';
+import { classOfEntry, storageOfEntry } from './undelete-request.ts';
+import {
+  askNode,
+  findCopy,
+  mayCreateClaims,
+  mayUse,
+  type TrashDependencies,
+} from './trash-access.ts';
+import { volumeUndeletions } from './undeletion-resource.ts';
 
 /** The most nodes that are asked at once. */
 const REQUESTS_LIMIT = 64;
-const BARRIER_TIMEOUT_MS = 5_000;
 
 /** An object of kind DeletedVolume in skein.dev/v1: one copy on one node. Its name is `ID.NODE`. */
 export interface DeletedVolume {
@@ -87,67 +72,13 @@ export interface DeletedVolumeList {
     readonly claim: string;
     readonly node: string;
     readonly isStandby: boolean;
+    /** It waits in the primary zone for a StatefulSet to create its claim there. */
+    readonly isLive: boolean;
   }[];
 }
 
-/** An object of kind VolumeUndeletion in skein.dev/v1. It has the name of its claim. */
-export interface VolumeUndeletion {
-  readonly status: {
-    readonly volume: string | undefined;
-    /** The zones that have a volume for the claim, as far as this zone knows. None unless the namespace is spread. */
-    readonly zones: readonly string[];
-  };
-}
-
-export interface TrashDependencies {
-  readonly mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed' | 'openStream'>;
-  readonly store: Pick<Store, 'view' | 'transact' | 'barrier'>;
-  readonly objects: Pick<Objects, 'view' | 'write'>;
-  /** Undefined on a witness and in safe mode. */
-  readonly trash: NodeTrash | undefined;
-  readonly clock: Clock;
-  readonly random: Random;
-}
-
-const isBeforeTrash = (version: string | undefined): boolean => /^0\.[0-4]\./.test(version ?? '');
-
-async function askNode(
-  { mesh, objects, trash, clock }: TrashDependencies,
-  node: string,
-  request: TrashRequest = {},
-): Promise<Result<readonly TrashEntry[]>> {
-  const unknown = (why: string): Result<never> => failed(new SkeinError('unavailable', why));
-  const member = memberOfNode(objects.view, mesh, node);
-  if (member === undefined || member.status === 'dead' || member.status === 'left')
-    return unknown('it is unreachable');
-  const { peer, facts } = member;
-  const asked =
-    peer === mesh.self && trash !== undefined
-      ? handleTrashRequest(trash, request)
-      : requestTrash(mesh, clock, peer, request);
-  return asked.then(ok, (error: unknown) =>
-    unknown(
-      isBeforeTrash(facts.version)
-        ? `it runs release ${facts.version}, which has no trash`
-        : asSkeinError(error).message,
-    ),
-  );
-}
-
-const ANYTHING = { verb: '*', group: '*', resource: '*', subresource: '', namespace: '', name: '' };
-
-/** Anybody else who gets here is an administrator of another zone. */
-const isOwnAdministrator = ({ may }: ExtraRequest): boolean => may(ANYTHING);
-
-const mayCreateClaims = ({ may }: ExtraRequest, namespace: string): boolean =>
-  may({ ...ANYTHING, verb: 'create', group: '', resource: 'persistentvolumeclaims', namespace });
-
-const mayUse = (request: ExtraRequest, { origin }: TrashEntry): boolean =>
-  isOwnAdministrator(request) ||
-  origin?.administrators?.includes(remoteAdministratorsOf(request.user) ?? '') === true;
-
 function pendingVolumes(
-  view: Objects['view'],
+  { objects: { view }, store: { view: records } }: TrashDependencies,
   request: ExtraRequest,
 ): DeletedVolumeList['pending'] {
   return view.list('PersistentVolume').flatMap((volume) => {
@@ -158,28 +89,15 @@ function pendingVolumes(
     const isAwaitingClaim = volume.status?.phase === 'Available' && undeletedFrom(volume);
     const stays = volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' || isAwaitingClaim;
     if (node === undefined || hasClaim || stays || !mayCreateClaims(request, namespace)) return [];
-    return { claim: `${namespace}/${name}`, node, isStandby: isStandby(volume) };
+    const listed = replicatedClaim(primaryOf(records, namespace), name);
+    const isLive =
+      listed?.id === volume.metadata.name &&
+      listed.claimUid === undefined &&
+      !isOfDeletedClaim(records, { namespace, name }, listed) &&
+      !isStandby(volume) &&
+      volume.spec?.claimRef?.uid === undefined;
+    return { claim: `${namespace}/${name}`, node, isStandby: isStandby(volume), isLive };
   });
-}
-
-/** `name` is that of a DeletedVolume. */
-async function findCopy(
-  deps: TrashDependencies,
-  request: ExtraRequest,
-  name: string,
-): Promise<Result<{ readonly node: string; readonly entry: TrashEntry }>> {
-  const [, id, node = ''] = /^([^.]+)\.(.+)$/.exec(name) ?? [];
-  const missing = failed(
-    new SkeinError('not-found', `the trash has no copy "${name}": skein volumes trash lists them`),
-  );
-  if (deps.objects.view.get('Node', '', node) === undefined) return missing;
-  const entries = await askNode(deps, node);
-  if (!entries.ok)
-    return failed(
-      new SkeinError('unavailable', `the trash of ${node} is unknown: ${entries.error.message}`),
-    );
-  const entry = entries.value.find((one) => one.id === id && mayUse(request, one));
-  return entry === undefined ? missing : ok({ node, entry });
 }
 
 function roleOf({ provisioner, origin, snapshotMs }: TrashEntry): DeletedVolume['status']['role'] {
@@ -217,7 +135,7 @@ function deletedVolumes(deps: TrashDependencies): ExtraResource {
   };
   const list = async (request: ExtraRequest): Promise<DeletedVolumeList> => {
     // Read first: a volume is deleted after its data has reached the trash, so it is in one of the two lists.
-    const pending = pendingVolumes(deps.objects.view, request);
+    const pending = pendingVolumes(deps, request);
     const nodes = deps.objects.view.list('Node').map(({ metadata }) => metadata.name);
     const responses = await mapConcurrently(nodes, REQUESTS_LIMIT, async (node) => ({
       node,
@@ -261,89 +179,6 @@ function deletedVolumes(deps: TrashDependencies): ExtraResource {
       return erased.ok ? reply(objectOf(node, entry)) : erased;
     },
   };
-}
-
-const undeletionSpec = z.object({
-  copy: z.string().max(300),
-  claim: z
-    .string()
-    .max(253)
-    .regex(/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/, 'must have only a-z, 0-9, "-" and "."'),
-});
-
-function volumeUndeletions(deps: TrashDependencies): ExtraResource {
-  const { store, objects, mesh, clock, random } = deps;
-  const { view } = objects;
-  const kind = 'VolumeUndeletion';
-  const show = (namespace: string, name: string, status: VolumeUndeletion['status']) =>
-    reply({ kind, apiVersion, metadata: { namespace, name }, status });
-
-  const undelete: ExtraResource['handler'] = async (request) => {
-    const spec = parseSpec(undeletionSpec, request);
-    if (!spec.ok) return spec;
-    const found = await findCopy(deps, request, spec.value.copy);
-    if (!found.ok) return found;
-    const current = await store.barrier(BARRIER_TIMEOUT_MS);
-    if (!current.ok) return current;
-    const { namespace, query } = request;
-    const { claim } = spec.value;
-    const { entry } = found.value;
-    // The controller of replicated volumes may run on any peer, and an earlier one would delete the new volume.
-    const outdated = view
-      .list('Node')
-      .find(({ metadata }) =>
-        isBeforeTrash(memberOfNode(view, mesh, metadata.name)?.facts.version),
-      );
-    if (entry.provisioner === REPLICATED_PROVISIONER && outdated !== undefined)
-      return refuse(
-        'invalid',
-        `${outdated.metadata.name} runs a release that cannot undelete replicated volumes: upgrade all machines first`,
-      );
-    const planned = planUndeletion(view, store.view, { ...found.value, namespace, claim });
-    if (!planned.ok) return planned;
-    if (planned.value !== undefined && !query.has('dryRun')) {
-      const stamp = { nowMs: clock.wallMs(), uid: randomUuid(random) };
-      const object = provisionedVolume(planned.value, stamp);
-      if ('refusal' in object) return refuse('invalid', object.refusal);
-      const write = { type: 'create', kind: 'PersistentVolume', object } as const;
-      const written = await objects.write([write], undefined, creatingVolume(request));
-      if (!written.ok) return written;
-    }
-    const zones = [spreadOf(store.view, namespace)?.self ?? []].flat();
-    return show(namespace, claim, { volume: undeletedVolumeName(entry.id), zones });
-  };
-
-  return {
-    namespaced: true,
-    plural: VOLUME_UNDELETIONS,
-    singular: 'volumeundeletion',
-    kind,
-    description:
-      'A create makes a PersistentVolume that gets the data of the DeletedVolume `copy`, and is reserved for the ' +
-      'claim `claim`, which the client then creates. A get with the name of the claim shows its volume, and the ' +
-      'zones that have one. Only for administrators.',
-    spec: undeletionSpec,
-    verbs: ['get', 'create'],
-    handler: (request) => {
-      const { verb, namespace, name } = request;
-      if (!mayCreateClaims(request, namespace))
-        return refuse('forbidden', `you may not create claims in namespace ${namespace}`);
-      if (verb === 'create') return undelete(request);
-      const claim = view.get('PersistentVolumeClaim', namespace, name);
-      if (claim === undefined)
-        return refuse('not-found', `namespace ${namespace} has no claim "${name}"`);
-      const zones = spreadOf(store.view, namespace) ? zonesWithVolume(store.view, claim) : [];
-      return show(namespace, name, { volume: claim.spec?.volumeName, zones });
-    },
-  };
-}
-
-/** A leader of an earlier release does not know that an undeletion creates a volume, but lets an administrator do so. */
-function creatingVolume(request: ExtraRequest): ExtraRequest['behalf'] {
-  const { behalf } = request;
-  if (behalf.type !== 'user' || !isOwnAdministrator(request)) return behalf;
-  const action = { ...behalf.action, group: '', resource: 'persistentvolumes', namespace: '' };
-  return { ...behalf, action };
 }
 
 export const trashResources = (deps: TrashDependencies): ExtraResources => [

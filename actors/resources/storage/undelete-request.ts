@@ -46,6 +46,15 @@ export function storageOfEntry({ origin, leastBytes = 0 }: TrashEntry): string {
   return storageBytes({ storage }) >= leastBytes ? storage : bytesQuantity(leastBytes);
 }
 
+/** A geo-replicated volume gets its claim only in the primary zone. */
+function otherPrimaryRefusal(records: StoreView, namespace: string): string | undefined {
+  const { zone } = primaryOf(records, namespace) ?? {};
+  const self = ownZone(records);
+  return zone === undefined || zone === self
+    ? undefined
+    : `the geo-replicated volumes of namespace ${namespace} are in zone ${zone}, and the copy is in zone ${self}: first run skein move ${namespace} --to ${self}`;
+}
+
 /** Why the claim cannot get the copy; undefined if it can. */
 function undeleteRefusal(
   view: ObjectView,
@@ -62,14 +71,11 @@ function undeleteRefusal(
   });
   if (reserved !== undefined)
     return `volume ${reserved.metadata.name} is reserved for ${about}: delete that volume, or choose another name`;
-  const primary = primaryOf(records, namespace);
-  const self = ownZone(records);
   if (entry.provisioner === GEO_PROVISIONER) {
-    return primary === undefined || primary.zone === self
-      ? undefined
-      : `the geo-replicated volumes of namespace ${namespace} are in zone ${primary.zone}, and the copy is in zone ${self}: choose a copy in zone ${primary.zone}, or first run skein move ${namespace} --to ${self}`;
+    const why = otherPrimaryRefusal(records, namespace);
+    return why && `${why}, or choose a copy in the other zone`;
   }
-  if (replicatedClaim(primary, claim) !== undefined)
+  if (replicatedClaim(primaryOf(records, namespace), claim) !== undefined)
     return `${about} still has a geo-replicated volume: choose another name`;
   if (entry.provisioner !== REPLICATED_PROVISIONER) return undefined;
   const sizeBytes = storageBytes({ storage: storageOfEntry(entry) });
@@ -113,11 +119,19 @@ export function planUndeletion(
 ): Result<PersistentVolume | undefined> {
   const { node, entry, namespace, claim } = request;
   const refuse = (why: string): Result<never> => failed(new SkeinError('invalid', why));
-  const begun = view.get('PersistentVolume', '', undeletedVolumeName(entry.id))?.spec?.claimRef;
+  const id = undeletedVolumeName(entry.id);
+  const begun = view.get('PersistentVolume', '', id)?.spec?.claimRef;
   if (begun !== undefined) {
-    return begun.namespace === namespace && begun.name === claim
-      ? ok(undefined)
-      : refuse(`copy ${entry.id} is being undeleted as claim ${begun.namespace}/${begun.name}`);
+    if (begun.namespace !== namespace || begun.name !== claim)
+      return refuse(
+        `copy ${entry.id} is being undeleted as claim ${begun.namespace}/${begun.name}`,
+      );
+    const isStranded =
+      entry.provisioner === GEO_PROVISIONER &&
+      begun.uid === undefined &&
+      replicatedClaim(primaryOf(records, namespace), claim)?.id !== id;
+    const why = isStranded ? otherPrimaryRefusal(records, namespace) : undefined;
+    return why === undefined ? ok(undefined) : refuse(why);
   }
   const why = undeleteRefusal(view, records, request);
   if (why !== undefined) return refuse(why);

@@ -1,14 +1,14 @@
 // Reads and writes the objects of one Compose project in the cluster.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import { applyManifest, type Outcome } from '../../apply/apply-manifest.ts';
 import { manifestsOf } from '../../apply/manifests.ts';
 import { LAST_APPLIED } from '../../apply/takeover.ts';
 import type { Client, Request } from '../../client/client.ts';
+import { throughOutage } from '../../client/outage.ts';
 import { pathOf, type Resource } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
 import { withQuery, type ApiList } from '../../client/watch.ts';
-import { alreadyExists, asFailure, CommandFailure, EXIT, isNotFound } from '../../shell/failure.ts';
+import { alreadyExists, asFailure, CommandFailure, isNotFound } from '../../shell/failure.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { RECORD_LABEL, selectorOf } from '../translate/names.ts';
 
@@ -24,31 +24,6 @@ const OWNED_KINDS = [
   'Secret',
   'PersistentVolumeClaim',
 ] as const;
-
-/** How long a request is repeated while the zone has no leader, or no peer responds. */
-const OUTAGE_TIMEOUT_MS = 30_000;
-const RETRY_MS = 500;
-
-function isOutage(error: unknown): boolean {
-  const { exitCode, status } = asFailure(error);
-  return exitCode === EXIT.unreachable || status?.code === 503 || status?.code === 504;
-}
-
-/** `request` must be safe to repeat, also after an attempt whose outcome is unknown. */
-async function throughOutage<T>(
-  request: (isRepeat: boolean) => Promise<T>,
-  interrupted: AbortSignal,
-): Promise<T> {
-  const endMs = performance.now() + OUTAGE_TIMEOUT_MS;
-  for (let isRepeat = false; ; isRepeat = true) {
-    try {
-      return await request(isRepeat);
-    } catch (error) {
-      if (!isOutage(error) || interrupted.aborted || performance.now() > endMs) throw error;
-    }
-    await delay(RETRY_MS);
-  }
-}
 
 /** Each request outlasts a short outage, such as the election of a new leader. */
 export interface ProjectObjects {
@@ -90,7 +65,7 @@ export async function openProject(
   const resources = await session.resources();
   const resourceOf = (kind: string): Resource => resources.named(kind);
   const send = <T>(request: Request): Promise<T> =>
-    throughOutage(() => client.json<T>(request), interrupted);
+    throughOutage(client, interrupted, () => client.json<T>(request));
   const orMissing = (error: unknown): undefined => {
     if (!isNotFound(error)) throw error;
   };
@@ -124,7 +99,9 @@ export async function openProject(
         namespace,
       };
       try {
-        return await throughOutage(() => applyManifest(client, placed, { isDryRun }), interrupted);
+        return await throughOutage(client, interrupted, () =>
+          applyManifest(client, placed, { isDryRun }),
+        );
       } catch (error) {
         const { exitCode, message, status } = asFailure(error);
         throw new CommandFailure(exitCode, `${name}: ${message}`, status, error);
@@ -137,13 +114,11 @@ export async function openProject(
         body,
         isQuiet: true,
       };
-      await throughOutage(
-        (isRepeat) =>
-          client.json(request).catch((error: unknown) => {
-            // The earlier attempt has created it.
-            if (!isRepeat || !alreadyExists(error)) throw error;
-          }),
-        interrupted,
+      await throughOutage(client, interrupted, (isRepeat) =>
+        client.json(request).catch((error: unknown) => {
+          // The earlier attempt has created it.
+          if (!isRepeat || !alreadyExists(error)) throw error;
+        }),
       );
     },
     replace: async (body) => {

@@ -33,6 +33,7 @@ function originOf(createdMinute?: number): Copy['status']['origin'] {
 
 const copy = (id: string, status: Partial<Copy['status']> = {}): Copy => ({
   zone: 'a',
+  listedMs: 0,
   metadata: { name: `${id}.m1` },
   status: {
     id,
@@ -103,7 +104,7 @@ describe('an undeletion', () => {
 
   it('waits for a volume that is on its way to the trash, but not for the standby of a lost primary', () => {
     const waits = (isStandby: boolean, unknown: readonly string[]): boolean => {
-      const pending = [{ claim: 'shop/data', node: 'm1', isStandby }];
+      const pending = [{ claim: 'shop/data', node: 'm1', isStandby, isLive: false }];
       return whyUnsettled({ pending, unknown }, OPTIONS) !== undefined;
     };
     assert.deepEqual(

@@ -24,32 +24,63 @@ const deleteWorkload: OwnerCommand = ({ laptop, apps, undoSteps }, { args: [app 
   return laptop.skein(zone, `delete ${workloadOf(app)} --ignore-not-found`);
 };
 
+/** Runs `volumes undelete`, and follows its advice. Resolves with whether the owner need not repeat it. */
+const finishUndeletion: OwnerCommand = async (owner, { args: [app = ''], zone }) => {
+  const { laptop, checker, apps } = owner;
+  const { isDone, output } = await checker.undelete(app, () =>
+    laptop.run(zone, `volumes undelete ${claimNameOf(app)} --timeout 30s`),
+  );
+  const hasNoCopy = output.includes('The trash has no copy of claim');
+  if (hasNoCopy) checker.expectNoCopy(app);
+  const isOver = isDone || hasNoCopy || output.includes('exists, so nothing was changed');
+  if (isOver && apps.get(app) === 'undeleting') apps.set(app, hasNoCopy ? 'absent' : 'created');
+  const [, advice] = /(?:first run|Run) `?skein ((?:move|spread) [\w -]+)/.exec(output) ?? [];
+  if (advice !== undefined) await laptop.skein(zone, advice);
+  return isOver;
+};
+
 /** Deletes the workload, and then its claim on purpose. */
 const erase: OwnerCommand = async (owner, call) => {
   const { laptop, checker, apps } = owner;
   const [app = ''] = call.args;
+  if (apps.get(app) === 'undeleting' && !(await finishUndeletion(owner, call))) return false;
   if (!apps.has(app) || !(await deleteWorkload(owner, call))) return false;
   apps.set(app, 'deleting');
   const zone = zoneOfClaim(owner, app, call.zone);
   const line = `delete pvc/${claimNameOf(app)} --ignore-not-found`;
-  const isDeleted = await checker.giveUp(app, () => laptop.skein(zone, line));
+  const isDeleted = await checker.giveUp(app, async () => {
+    const { isDone, output } = await laptop.run(zone, line);
+    const [, advice] = /run: skein (delete pv .+)/.exec(output) ?? [];
+    return advice === undefined ? isDone : laptop.skein(zone, advice);
+  });
   if (isDeleted) apps.set(app, 'absent');
   return isDeleted;
 };
 
 /** Creates the claim only if the owner has never created it, or has deleted it. A lost claim must stay missing. */
 const apply: OwnerCommand = async (owner, call) => {
-  const { laptop, apps, undoSteps } = owner;
+  const { laptop, checker, apps, undoSteps } = owner;
   const [app = ''] = call.args;
   if (!apps.has(app)) apps.set(app, 'absent');
   undoSteps.add(`apply ${app}`);
   if (apps.get(app) === 'deleting' && !(await erase(owner, call))) return false;
+  if (apps.get(app) === 'undeleting' && !(await finishUndeletion(owner, call))) return false;
   if (apps.get(app) === 'absent') {
+    checker.forgetTrash(app);
     if (!isStatefulSet(app) && !(await laptop.skein(call.zone, 'apply -f -', claimManifest(app))))
       return false;
     if (apps.get(app) === 'absent') apps.set(app, 'created');
   }
   return laptop.skein(call.zone, 'apply -f -', workloadManifest(app));
+};
+
+/** Brings an erased claim back from the trash, and then its workload. */
+const undelete: OwnerCommand = async (owner, call) => {
+  const { apps } = owner;
+  const [app = ''] = call.args;
+  if (apps.get(app) === 'deleting' && !(await erase(owner, call))) return false;
+  if (apps.get(app) === 'absent') apps.set(app, 'undeleting');
+  return apps.has(app) && apply(owner, call);
 };
 
 /** Repeats the deletion until it has succeeded, since a failed attempt may still delete whatever is created later. */
@@ -63,12 +94,14 @@ async function deleteNamespace({ world, laptop, chooseZone }: Owner): Promise<vo
   world.fail('undeletable', 'the namespace could not be deleted');
 }
 
-/** Deletes the namespace with all its data on purpose, and sets the applications up again. */
-const startOver: OwnerCommand = async (owner) => {
+/** Deletes the namespace on purpose, and sets the applications up again: empty, or with the argument `undelete`. */
+const startOver: OwnerCommand = async (owner, { args: [how] }) => {
   const { laptop, checker, apps, undoSteps, chooseZone } = owner;
   await checker.giveUp(undefined, () => deleteNamespace(owner));
   for (const app of apps.keys()) apps.set(app, 'absent');
   const zone = await chooseZone();
+  for (const app of how === 'undelete' ? apps.keys() : [])
+    await undelete(owner, { args: [app], zone });
   if (!(await laptop.skein(zone, `spread ${NAMESPACE}`)))
     undoSteps.add(`skein spread ${NAMESPACE}`);
   for (const app of apps.keys()) await apply(owner, { args: [app], zone });
@@ -88,6 +121,9 @@ export const APPLICATION_COMMANDS: Readonly<Record<string, OwnerCommand>> = {
   apply,
   delete: deleteWorkload,
   erase,
+  undelete,
+  purge: ({ laptop, checker }, { zone }) =>
+    checker.purge(() => laptop.skein(zone, 'volumes purge --all --yes')),
   'start-over': startOver,
   'drop-standby': dropStandby,
   stop: ({ laptop, apps, undoSteps }, { args: [app = ''], zone }) => {

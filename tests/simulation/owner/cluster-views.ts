@@ -1,5 +1,7 @@
 // What the owner reads from the public API: the home zone, and the state of the namespace's volumes.
 
+import type { PersistentVolumeList } from 'kubernetes-types/core/v1.d.ts';
+import { isGeoVolume, isStandby } from '../../../actors/objects/storage/geo-volumes.ts';
 import type { Move } from '../../../cli/commands/move.ts';
 import type { ZoneObject } from '../../../cli/commands/zones.ts';
 import { NAMESPACE } from './applications.ts';
@@ -28,10 +30,13 @@ export async function readZones(world: OwnerWorld, zone: string): Promise<readon
 export type ZoneChooser = (wanted?: string) => Promise<string>;
 
 /**
- * Chooses the wanted zone if the namespace is spread there, and else the home zone. A command in a zone without the
+ * Chooses the wanted zone if the namespace is spread there, and else the home zone, or the zone in which the spread has ended. A command in a zone without the
  * namespace would be about another namespace of the same name.
  */
-export function createZoneChooser(world: OwnerWorld): ZoneChooser {
+export function createZoneChooser(
+  world: OwnerWorld,
+  retiredZones: ReadonlySet<string>,
+): ZoneChooser {
   let lastHome: string = ZONES[0];
   const has = async (zone: string, path: string): Promise<boolean> =>
     (await world.get(zone, path)).status === 200;
@@ -39,8 +44,14 @@ export function createZoneChooser(world: OwnerWorld): ZoneChooser {
     has(zone, `${API}/namespaces/${NAMESPACE}/placements/placement`);
   const isHome = async (zone: string): Promise<boolean> =>
     (await readZones(world, zone)).some(
-      ({ status }) => status?.state === 'here' && status.homeOf?.includes(NAMESPACE) === true,
+      ({ metadata, status }) =>
+        metadata?.name === zone && status?.homeOf?.includes(NAMESPACE) === true,
     );
+  const hasVolumes = async (zone: string): Promise<boolean> => {
+    const { status, body } = await world.get(zone, '/api/v1/persistentvolumes');
+    const { items = [] } = status === 200 ? (body as PersistentVolumeList) : {};
+    return items.some((volume) => isGeoVolume(volume) && !isStandby(volume));
+  };
   const findZone = async (
     holds: (zone: string) => Promise<boolean>,
   ): Promise<string | undefined> => {
@@ -51,6 +62,8 @@ export function createZoneChooser(world: OwnerWorld): ZoneChooser {
     const home = await findZone(isHome);
     lastHome = home ?? lastHome;
     if (wanted !== undefined && (await isSpreadTo(wanted))) return wanted;
-    return home ?? (await findZone(isSpreadTo)) ?? lastHome;
+    const found = home ?? (await findZone(isSpreadTo)) ?? (await findZone(hasVolumes));
+    const isGone = retiredZones.has(lastHome) && world.zones.of(lastHome).up().length === 0;
+    return found ?? (isGone ? ZONES.find((zone) => zone !== lastHome)! : lastHome);
   };
 }

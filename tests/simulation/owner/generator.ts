@@ -43,7 +43,15 @@ const withUndo = (action: string, undo: string, target: string): readonly string
   `${undo} ${target}`,
 ];
 
-const QUERIES = ['doctor', 'zones', 'zones late', 'move shop', 'protect shop', 'get pods,pvc'];
+const QUERIES = [
+  'doctor',
+  'zones',
+  'zones late',
+  'move shop',
+  'protect shop',
+  'get pods,pvc',
+  'volumes trash',
+];
 
 const COMMANDS: readonly StepKind[] = [
   { weight: 5, make: ({ zone }) => [`move ${zone()}`] },
@@ -61,12 +69,14 @@ const COMMANDS: readonly StepKind[] = [
     make: ({ among, machine }) => withUndo(among('cordon', 'drain'), 'uncordon', machine()),
   },
   { weight: 1, make: () => ['apply extra'] },
-  { weight: 1, make: () => ['start-over'] },
+  { weight: 1, make: ({ among }) => [among('start-over', 'start-over undelete')] },
   { weight: 1, make: ({ app }) => [`drop-standby ${app()}`] },
   { weight: 1, make: ({ app, among }) => [`grow ${app()} ${among(2, 3, 4)}Mi`] },
   { weight: 1, make: ({ app }) => withUndo('stop', 'start', app()) },
   { weight: 1, make: ({ app }) => withUndo('delete', 'apply', app()) },
   { weight: 1, make: ({ app }) => withUndo('erase', 'apply', app()) },
+  { weight: 2, make: ({ app }) => withUndo('erase', 'undelete', app()) },
+  { weight: 1, make: () => ['purge'] },
   { weight: 1, make: ({ app, among }) => [`${among('restart', 'delete-pods')} ${app()}`] },
   { weight: 1, make: ({ among }) => [`skein ${among(...QUERIES)}`] },
 ];
@@ -129,11 +139,11 @@ const PACES: readonly Pace[] = [
     backgroundShare: 0.1,
     faultShares: [0.2, 0.5, 0.7],
   },
-  // A hasty owner, whose commands race with each other. After 3 s, a pod that a command has stopped is being replaced.
+  // A hasty owner, whose commands race with each other. Some of them come just as a pod has stopped.
   {
     weight: 4,
     length: 10,
-    pausesAfterCommand: ['0', '0', '3', '0.3', '1', '10'],
+    pausesAfterCommand: ['0', '0', '3', '0.3', '1', '10', 'stop', 'stop', 'stop'],
     pausesAfterFault: OVERLAPPING_PAUSES,
     backgroundShare: 0.5,
     faultShares: [0, 0, 0.15],

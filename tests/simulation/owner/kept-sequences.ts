@@ -48,4 +48,32 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     sequence: '3029 pg goal: move office; wait 10; start-over @paris',
     found: 'the standby of a deleted claim and the pod of a new claim wait for each other',
   },
+  {
+    sequence: '1 files: evacuate aws; wait 20; lost office',
+    found: '`zones lost` fails with an internal error in a zone that is evacuated',
+  },
+  {
+    sequence: '1 files: erase files @office; apply files',
+    found: '`delete` ends while the home zone still has the claim, whose successor then disappears',
+  },
+  {
+    sequence: '1 pg: lost aws; erase pg; apply files; wait 10; apply pg',
+    found: "a removed zone's last report keeps a new claim from getting a volume",
+  },
+  {
+    sequence: '1 files: erase files &; wait 1; failover; wait 5; undelete files',
+    found: 'a claim that is deleted during a failover never reaches the trash',
+  },
+  {
+    sequence: '1 pg: stop pg; move office; start-over undelete',
+    found: "a deleted namespace keeps a StatefulSet's volume that has moved without its pod",
+  },
+  {
+    sequence: '1 pg: stop pg; move office; erase pg; apply pg',
+    found: 'a new pod keeps the claim of a deleted standby, and never starts',
+  },
+  {
+    sequence: '1 files pg goal: move office; start-over undelete',
+    found: '`volumes undelete` takes a lagging mirror for a new claim',
+  },
 ];

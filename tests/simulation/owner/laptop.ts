@@ -19,8 +19,16 @@ const INTERRUPT_TIMEOUT_MS = 100_000;
 const INTERNAL_ERROR =
   /Internal error|Cannot read properties|Cannot destructure|is not (a function|iterable|defined)/i;
 
+export interface CommandResult {
+  readonly isDone: boolean;
+  /** Both streams. */
+  readonly output: string;
+}
+
 export interface Laptop {
-  /** Runs `skein LINE` against a zone, with `input` as JSON on standard input. Resolves with whether it succeeded. */
+  /** Runs `skein LINE` against a zone, with `input` as JSON on standard input. */
+  readonly run: (zone: string, line: string, input?: object) => Promise<CommandResult>;
+  /** As `run`, and resolves with whether the command succeeded. */
   readonly skein: (zone: string, line: string, input?: object) => Promise<boolean>;
   readonly commandCount: () => number;
 }
@@ -59,7 +67,7 @@ export function openLaptop(world: OwnerWorld, home: string): Laptop {
     writeFileSync(join(home, zone), JSON.stringify(kubeconfigOf(world, zone)));
   let commandCount = 0;
 
-  const skein: Laptop['skein'] = async (zone, line, input) => {
+  const run: Laptop['run'] = async (zone, line, input) => {
     commandCount++;
     let output = '';
     const print = (text: string): void => {
@@ -96,8 +104,12 @@ export function openLaptop(world: OwnerWorld, home: string): Laptop {
     if (exitCode === undefined) world.fail('hang', `skein ${line} does not end after Ctrl-C`);
     if (INTERNAL_ERROR.test(output))
       world.fail('internal', `skein ${line} printed: ${output.trim()}`);
-    return exitCode === 0;
+    return { isDone: exitCode === 0, output };
   };
 
-  return { skein, commandCount: () => commandCount };
+  return {
+    run,
+    skein: async (...args) => (await run(...args)).isDone,
+    commandCount: () => commandCount,
+  };
 }

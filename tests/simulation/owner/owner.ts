@@ -6,6 +6,9 @@ import type { Laptop } from './laptop.ts';
 import type { Outages } from './outages.ts';
 import type { OwnerWorld } from './world.ts';
 
+/** `deleting` and `undeleting`: the owner has begun that, and must finish it before anything else. */
+export type ClaimState = 'absent' | 'created' | 'deleting' | 'undeleting';
+
 export interface Owner {
   readonly world: OwnerWorld;
   readonly laptop: Laptop;
@@ -13,7 +16,7 @@ export interface Owner {
   readonly outages: Outages;
   readonly chooseZone: ZoneChooser;
   /** The applications that must run in the end, each with the state of its claim as the owner has requested it. */
-  readonly apps: Map<string, 'absent' | 'created' | 'deleting'>;
+  readonly apps: Map<string, ClaimState>;
   /** The steps that undo the owner's stops, cordons and evacuations. A failed command may have taken effect, too. */
   readonly undoSteps: Set<string>;
   /** The zones whose machines the owner has turned off permanently, or is about to. */

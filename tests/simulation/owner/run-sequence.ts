@@ -51,15 +51,16 @@ export async function runSequence(
   const world = await openWorld(sequence, print);
   const home = mkdtempSync(join(tmpdir(), 'skein-owner-'));
   try {
+    const retiredZones = new Set<string>();
     const owner: Owner = {
       world,
       laptop: openLaptop(world, home),
-      checker: checkData(world),
+      checker: checkData(world, retiredZones),
       outages: createOutages(world),
-      chooseZone: createZoneChooser(world),
+      chooseZone: createZoneChooser(world, retiredZones),
       apps: new Map(),
       undoSteps: new Set(),
-      retiredZones: new Set(),
+      retiredZones,
     };
     const faults = createFaults(world, owner.outages);
     watchPeers(world, logPattern);

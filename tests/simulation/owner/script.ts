@@ -18,6 +18,8 @@ const SETTLE_SECONDS = 20;
 /** The owner repeats the undoing commands in each round. All rounds together outlast a move's longest timeout. */
 const RECOVERY_ROUNDS = 12;
 const ROUND_SECONDS = 30;
+const STOP_TIMEOUT_SECONDS = 5;
+const STOP_POLL_SECONDS = 0.05;
 
 const allWrite = ({ apps, checker }: Owner): boolean => [...apps.keys()].every(checker.isWriting);
 
@@ -42,6 +44,17 @@ function secondsToWait(faults: Faults, text: string): number {
   if (!text.startsWith('end')) return Number(text);
   const untilEnd = faults.secondsUntilNextEnd();
   return untilEnd === undefined ? 0 : Math.max(0, untilEnd + Number(text.slice('end'.length)));
+}
+
+/** `wait stop` ends as soon as a container of an application stops, when the volumes are about to change hands. */
+async function pause({ world, checker }: Owner, faults: Faults, text: string): Promise<void> {
+  if (text !== 'stop') return world.sleep(secondsToWait(faults, text));
+  const before = checker.runningCount();
+  await world.waitFor(
+    () => checker.runningCount() < before,
+    STOP_TIMEOUT_SECONDS,
+    STOP_POLL_SECONDS,
+  );
 }
 
 export async function setUp(owner: Owner, { apps, hasGoal }: Setup): Promise<void> {
@@ -79,7 +92,7 @@ export async function performSteps(
     onStep();
     const step = { ...written, args: written.args.map((word) => resolveTarget(owner, word)) };
     owner.world.note(`> ${formatStep(step)}`);
-    if (step.action === 'wait') await owner.world.sleep(secondsToWait(faults, step.args[0] ?? '0'));
+    if (step.action === 'wait') await pause(owner, faults, step.args[0] ?? '0');
     else if (isFault(step.action)) faults.begin(step.action, step.args);
     else if (step.isInBackground === true) background.push(runCommand(owner, step));
     else await runCommand(owner, step);

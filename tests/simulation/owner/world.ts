@@ -32,7 +32,11 @@ export interface OwnerWorld {
   readonly clock: Clock;
   readonly sleep: (seconds: number) => Promise<void>;
   /** Polls the condition. False if it does not hold in time. */
-  readonly waitFor: (holds: () => boolean, timeoutSeconds: number) => Promise<boolean>;
+  readonly waitFor: (
+    holds: () => boolean,
+    timeoutSeconds: number,
+    pollSeconds?: number,
+  ) => Promise<boolean>;
   /** Calls `act` at intervals until the run ends. */
   readonly every: (seconds: number, act: () => Promise<void> | void) => void;
   /** Reads from a zone's public API. The status is 0 if no peer responds. */
@@ -107,9 +111,9 @@ export async function openWorld(
     ),
     clock,
     sleep,
-    waitFor: async (holds, timeoutSeconds) => {
-      for (let waited = 0; !holds() && waited < timeoutSeconds; waited += POLL_SECONDS)
-        await sleep(POLL_SECONDS);
+    waitFor: async (holds, timeoutSeconds, pollSeconds = POLL_SECONDS) => {
+      for (let waited = 0; !holds() && waited < timeoutSeconds; waited += pollSeconds)
+        await sleep(pollSeconds);
       return holds();
     },
     every: (seconds, act) => spawn(repeat(seconds, act)),

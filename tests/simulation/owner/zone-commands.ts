@@ -84,7 +84,12 @@ const declareLost: OwnerCommand = async (owner, { args: [lost = ''], zone }) => 
   retiredZones.add(lost);
   const powerOn = powerOff(owner, lost);
   await world.sleep(DETECTION_SECONDS);
-  const isDone = await laptop.skein(zoneBeside(lost, zone), `zones lost ${lost} --yes`);
+  // The command asks the owner to wait for a second unreachable zone, or else to give up that one too.
+  const asked = zoneBeside(lost, zone);
+  const isAlone = (await readZones(world, asked)).every(
+    ({ metadata, status }) => metadata?.name === lost || status?.silentSince === undefined,
+  );
+  const isDone = isAlone && (await laptop.skein(asked, `zones lost ${lost} --yes`));
   if (isDone || (await isRemoved(owner, lost))) return isDone;
   retiredZones.delete(lost);
   powerOn();
@@ -93,13 +98,17 @@ const declareLost: OwnerCommand = async (owner, { args: [lost = ''], zone }) => 
 
 /** Evacuates a zone, removes it, and turns it off. */
 const retire: OwnerCommand = async (owner, call) => {
-  const { world, laptop, retiredZones } = owner;
+  const { world, laptop, checker, retiredZones } = owner;
   const [retired = ''] = call.args;
   if (!(await mayRetire(owner, retired, call.zone))) return false;
   retiredZones.add(retired);
   await evacuate(owner, call);
   await world.sleep(EVACUATION_SECONDS);
-  const isDone = await laptop.skein(zoneBeside(retired, call.zone), `zones remove ${retired}`);
+  // Another command may have ended the spread, or moved the data back.
+  const beside = zoneBeside(retired, call.zone);
+  const isSpare =
+    (await readMove(world, beside)) !== undefined && checker.hasReplicasOutside(retired);
+  const isDone = isSpare && (await laptop.skein(beside, `zones remove ${retired}`));
   if (isDone || (await isRemoved(owner, retired))) powerOff(owner, retired);
   else retiredZones.delete(retired);
   return isDone;

@@ -12,7 +12,7 @@ import {
 } from '../../../objects/storage/geo-protocol.ts';
 import { promote } from './geo-access.ts';
 import type { OfferedSnapshot } from './snapshot-transfer.ts';
-import { isInUse, replicationOf } from './volume-replication.ts';
+import { hasLostClaim, isInUse, replicationOf } from './volume-replication.ts';
 import type { GeoDependencies, LocalVolume } from './volume-replication.ts';
 
 /** Calls must not overlap. */
@@ -54,8 +54,9 @@ export function createPrimaryVolume(deps: GeoDependencies, volume: LocalVolume):
       return failed(new SkeinError('conflict', `volume ${id} is not replicated to zone ${zone}`));
     // Decided before the snapshot is taken: under this charter, no pod can mount the volume again.
     const { stoppedAt } = writers.move ?? {};
-    const finalAt =
-      stoppedAt === undefined || (await isInUse(deps, volume)) ? undefined : stoppedAt;
+    const isFinal =
+      stoppedAt !== undefined && !(await isInUse(deps, volume)) && !hasLostClaim(deps, volume);
+    const finalAt = isFinal ? stoppedAt : undefined;
     const term = unwrap(await promote(volumes, id, claim.promoted));
     const found = await snapshots();
     const parent = has.findLast((name) => found.includes(name));

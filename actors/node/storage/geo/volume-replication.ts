@@ -6,6 +6,7 @@ import type { Clock, Logger, Spawn } from '../../../../runtime/index.ts';
 import { isPodTerminal } from '../../../kinds/pod/pod-status.ts';
 import type { ReplicatedClaim, PrimaryRecord } from '../../../objects/federation/charter.ts';
 import { replicatedClaim, primaryOf } from '../../../objects/federation/primary-record.ts';
+import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { SnapshotStore } from '../../../objects/storage/snapshot-store.ts';
 import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
@@ -48,4 +49,14 @@ export async function isInUse(
   const pods = view.podsOnNode(node).filter((pod) => pod.metadata.namespace === namespace);
   const users = pods.filter((pod) => claimNamesOf(pod).includes(claim));
   return !users.every(isPodTerminal) || (await isClaimUsed(namespace, claim));
+}
+
+/** Whether the volume's claim was deleted in this zone. A move then waits until the charter no longer lists it. */
+export function hasLostClaim(
+  { view }: Pick<GeoDependencies, 'view'>,
+  { id, namespace, claim: name }: LocalVolume,
+): boolean {
+  const { uid } = view.get('PersistentVolume', '', id)?.spec?.claimRef ?? {};
+  const claim = view.get('PersistentVolumeClaim', namespace, name);
+  return uid !== undefined && (claim?.metadata.uid !== uid || isEnding(claim));
 }

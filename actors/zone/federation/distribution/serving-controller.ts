@@ -77,9 +77,11 @@ function reportOf(
   const isSpread = spreadOf(records, namespace) !== undefined;
   if (claim === undefined || isEphemeral(claim) || !isSpread) return undefined;
   const primary = primaryOf(records, namespace);
-  const isStandby =
-    replicatedClaim(primary, name) !== undefined && primary?.zone !== ownZone(records);
-  return { created: creationOf(claim), hasVolume: hasVolume(claim) && !isStandby };
+  const report = { created: creationOf(claim), hasVolume: hasVolume(claim) };
+  if (replicatedClaim(primary, name) === undefined) return report;
+  return primary?.zone === ownZone(records)
+    ? { ...report, isReplicated: true }
+    : { ...report, hasVolume: false };
 }
 
 /** The key is the record's path below this zone's counts prefix: NAMESPACE/RESOURCE/NAME; or NAMESPACE/aliases/NAME. */

@@ -2,7 +2,7 @@
 
 import { hasLevelFeature, levelWith, type StoreView } from '../../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../../mesh/index.ts';
-import type { Stored } from '../../../kinds/kinds.ts';
+import type { ObjectKey, Stored } from '../../../kinds/kinds.ts';
 import { maxDataLossMs } from '../../../kinds/skein/placement-fields.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { isActive } from '../../../kinds/skein/placement-confirmation.ts';
@@ -12,6 +12,10 @@ import {
   type ReplicatedClaim,
   type PrimaryRecord,
 } from '../../../objects/federation/charter.ts';
+import { isOfDeletedClaim } from '../../../objects/federation/deletion-records.ts';
+import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { isMirrorable } from '../../../objects/federation/mirrored-kinds.ts';
+import { storeKey } from '../../../objects/store/object-keys.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { replicationReport, unlistedVolumeOf } from '../../../objects/federation/writer-status.ts';
 import {
@@ -25,7 +29,7 @@ import {
   primaryIn,
   REPLACES_VOLUME,
 } from '../../../objects/federation/primary-record.ts';
-import { finalizersOf } from '../../../objects/finalizers.ts';
+import { finalizersOf, isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { geoVolumesOf, isReleased } from './volume-plan.ts';
 import { phaseOf, transition, type MoveEvent } from '../../../objects/federation/move-phases.ts';
@@ -64,12 +68,33 @@ const describe = ({ metadata, spec }: Stored<'PersistentVolume'>): ReplicatedCla
   reclaimPolicy: spec?.persistentVolumeReclaimPolicy ?? 'Delete',
 });
 
-/** A missing volume stays listed, since its standby may have the only data. Only a released volume is dropped. */
-function claimsOf(
-  { view, records, namespace, zones }: PrimaryFacts,
-  listed: PrimaryRecord['claims'],
-): PrimaryRecord['claims'] {
-  const claims = new Map(Object.entries(listed));
+/** The uids by which the home zone knows the volume's claim and namespace. None while the volume has no claim here. */
+function homeUidsOf(
+  { view, records, namespace }: PrimaryFacts,
+  { metadata, spec }: Stored<'PersistentVolume'>,
+): Pick<ReplicatedClaim, 'claimUid' | 'namespaceUid'> {
+  const name = spec?.claimRef?.name ?? '';
+  const claim = view.get('PersistentVolumeClaim', namespace, name);
+  const parent = view.get('Namespace', '', namespace);
+  if (claim?.spec?.volumeName !== metadata.name || parent === undefined) return {};
+  if (isEnding(claim) || isEnding(parent)) return {};
+  const uidOf = (key: ObjectKey, own: string): string =>
+    readOrigin(records, storeKey(key))?.uid ?? own;
+  return {
+    namespaceUid: uidOf({ kind: 'Namespace', namespace: '', name: namespace }, parent.metadata.uid),
+    ...(isMirrorable('PersistentVolumeClaim', claim) && {
+      claimUid: uidOf({ kind: 'PersistentVolumeClaim', namespace, name }, claim.metadata.uid),
+    }),
+  };
+}
+
+/** A missing volume stays listed until its claim is deleted, since its standby may have the only data. */
+function claimsOf(facts: PrimaryFacts, listed: PrimaryRecord['claims']): PrimaryRecord['claims'] {
+  const { view, records, namespace, zones } = facts;
+  const isOver = ([name, claim]: readonly [string, ReplicatedClaim]): boolean =>
+    view.get('PersistentVolume', '', claim.id) === undefined &&
+    isOfDeletedClaim(records, { namespace, name }, claim);
+  const claims = new Map(Object.entries(listed).filter((entry) => !isOver(entry)));
   const mayBeLeftBehind =
     hasLevelFeature(records, 'partial-failover') &&
     zones.every(({ report }) => (report?.level ?? 0) >= levelWith('partial-failover'));
@@ -87,7 +112,12 @@ function claimsOf(
     if (known !== undefined && known.id !== volume.metadata.name) continue;
     if (isReleased(volume)) claims.delete(name);
     else if (finalizersOf(volume).includes(REPLICATION_FINALIZER))
-      claims.set(name, { ...known, ...describe(volume), ...(isAddition(name) && { isNew: true }) });
+      claims.set(name, {
+        ...known,
+        ...describe(volume),
+        ...homeUidsOf(facts, volume),
+        ...(isAddition(name) && { isNew: true }),
+      });
   }
   return Object.fromEntries(claims);
 }

@@ -12,6 +12,7 @@ import { prepareCreate } from '../../../kinds/write-preparation.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import type { ReplicatedClaim, PrimaryRecord } from '../../../objects/federation/charter.ts';
+import { isOfDeletedClaim } from '../../../objects/federation/deletion-records.ts';
 import {
   failsOverAutomatically,
   isWritingZone,
@@ -225,6 +226,19 @@ function existingVolume(
         { type: 'update', kind: 'PersistentVolume', object: inRole(volume, claim, isPrimary) },
       ];
   }
+  const { claimRef = {} } = volume.spec ?? {};
+  const isOrphaned =
+    isPrimary &&
+    claimRef.uid === undefined &&
+    isOfDeletedClaim(records, { namespace, name: claimRef.name ?? '' }, claim);
+  // The claim was deleted before this zone took over. With a uid that no claim has, the volume is released like any other.
+  if (isOrphaned) {
+    const spec = {
+      ...volume.spec,
+      claimRef: { ...claimRef, uid: claim!.claimUid ?? claim!.namespaceUid! },
+    };
+    return [{ type: 'update', kind: 'PersistentVolume', object: { ...volume, spec } }];
+  }
   // The volume binder frees the claim: only this zone's copy ends.
   if (isStandby(volume) && isObsoleteStandby(facts, volume, claim !== undefined))
     return [deletionOf('PersistentVolume', volume, moment.nowMs)];
@@ -320,6 +334,21 @@ const unmarkedPods = (
       )
     : [];
 
+/** The pods that were scheduled to a standby which is now being deleted. They never start, and would keep its claim. */
+function podsOfDroppedStandbys({ view, namespace }: VolumeFacts): readonly Stored<'Pod'>[] {
+  const isDropped = (name: string): boolean => {
+    const { volumeName = '' } = view.get('PersistentVolumeClaim', namespace, name)?.spec ?? {};
+    return isDroppedStandby(view.get('PersistentVolume', '', volumeName) ?? {});
+  };
+  return [...view.podsMarked('volume-claims', namespace)].filter(
+    (pod) =>
+      pod.status?.phase === 'Pending' &&
+      (pod.spec?.nodeName ?? '') !== '' &&
+      !isEnding(pod) &&
+      claimNamesOf(pod).some(isDropped),
+  );
+}
+
 /** After a takeover, the pods that a lost node cannot delete. They could write only to a superseded tree. */
 const abandonedPods = (
   { view, records, namespace }: VolumeFacts,
@@ -341,7 +370,7 @@ export function nextObjectWrites(facts: VolumeFacts, moment: Moment): readonly O
   const primary = primaryOf(records, namespace);
   const stray =
     primary === undefined || isWritingZone(records, primary)
-      ? unmarkedPods(facts, primary)
+      ? [...new Set([...unmarkedPods(facts, primary), ...podsOfDroppedStandbys(facts)])]
       : strayPods(facts, primary);
   const groups = [
     stray.slice(0, 20).map((pod) => podDeletion(pod, moment.nowMs)),

@@ -1,6 +1,6 @@
-// What the doctor says about zones that refuse this zone's links.
+// What the doctor says about zones that refuse this zone's links, or that have diverged from it.
 
-import { match } from 'node:assert/strict';
+import { doesNotMatch, match } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import { federationFindings } from '../../../../../actors/resources/federation/federation-findings.ts';
@@ -54,5 +54,27 @@ describe('a zone that other zones refuse', () => {
       await said(members, [{ name: 'aws', isReachable: true }, paris]),
       /reinstalled, run `skein zones remove paris`/,
     );
+  });
+});
+
+describe('a zone that was recovered without this one', () => {
+  const { version } = testCharter({ zones: {}, namespaces: {} });
+  const saidAfter = (after: number): Promise<string> => {
+    const sizes = { alivePeers: 1, peers: 1, freeCpuMillis: 0, addresses: [] };
+    const recoveries = [{ zone: 'aws', after, atMs: 0 }];
+    const report = {
+      zone: 'aws',
+      charter: after + 1,
+      recoveries,
+      level: 5,
+      hasQuorum: true,
+      ...sizes,
+    };
+    return said(['aws', 'office'], [{ name: 'aws', isReachable: true, report }]);
+  };
+
+  it("has diverged only if it lacks a version of this zone's charter", async () => {
+    match(await saidAfter(version - 1), /this zone and aws have diverged.*skein zones join/);
+    doesNotMatch(await saidAfter(version), /diverged/);
   });
 });

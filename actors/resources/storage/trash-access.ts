@@ -1,0 +1,85 @@
+// Reads the trash of a zone's nodes for an API request, and decides who may use each copy.
+
+import type { Store } from '../../../consensus/index.ts';
+import type { Mesh } from '../../../mesh/index.ts';
+import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
+import type { Clock, Random, Result } from '../../../runtime/index.ts';
+import type { ExtraRequest } from '../../api/extra-resources.ts';
+import { remoteAdministratorsOf } from '../../api/users/invited-roles.ts';
+import type { NodeTrash } from '../../node/storage/trash/node-trash.ts';
+import {
+  handleTrashRequest,
+  requestTrash,
+  type TrashRequest,
+} from '../../node/storage/trash/trash-protocol.ts';
+import { memberOfNode } from '../../objects/node-member.ts';
+import type { Objects } from '../../objects/objects.ts';
+import type { TrashEntry } from '../../objects/storage/volume-trash.ts';
+
+export interface TrashDependencies {
+  readonly mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed' | 'openStream'>;
+  readonly store: Pick<Store, 'view' | 'transact' | 'barrier'>;
+  readonly objects: Pick<Objects, 'view' | 'write'>;
+  /** Undefined on a witness and in safe mode. */
+  readonly trash: NodeTrash | undefined;
+  readonly clock: Clock;
+  readonly random: Random;
+}
+
+export const isBeforeTrash = (version: string | undefined): boolean =>
+  /^0\.[0-4]\./.test(version ?? '');
+
+export async function askNode(
+  { mesh, objects, trash, clock }: TrashDependencies,
+  node: string,
+  request: TrashRequest = {},
+): Promise<Result<readonly TrashEntry[]>> {
+  const unknown = (why: string): Result<never> => failed(new SkeinError('unavailable', why));
+  const member = memberOfNode(objects.view, mesh, node);
+  if (member === undefined || member.status === 'dead' || member.status === 'left')
+    return unknown('it is unreachable');
+  const { peer, facts } = member;
+  const asked =
+    peer === mesh.self && trash !== undefined
+      ? handleTrashRequest(trash, request)
+      : requestTrash(mesh, clock, peer, request);
+  return asked.then(ok, (error: unknown) =>
+    unknown(
+      isBeforeTrash(facts.version)
+        ? `it runs release ${facts.version}, which has no trash`
+        : asSkeinError(error).message,
+    ),
+  );
+}
+
+const ANYTHING = { verb: '*', group: '*', resource: '*', subresource: '', namespace: '', name: '' };
+
+/** Anybody else who gets here is an administrator of another zone. */
+export const isOwnAdministrator = ({ may }: ExtraRequest): boolean => may(ANYTHING);
+
+export const mayCreateClaims = ({ may }: ExtraRequest, namespace: string): boolean =>
+  may({ ...ANYTHING, verb: 'create', group: '', resource: 'persistentvolumeclaims', namespace });
+
+export const mayUse = (request: ExtraRequest, { origin }: TrashEntry): boolean =>
+  isOwnAdministrator(request) ||
+  origin?.administrators?.includes(remoteAdministratorsOf(request.user) ?? '') === true;
+
+/** `name` is that of a DeletedVolume. */
+export async function findCopy(
+  deps: TrashDependencies,
+  request: ExtraRequest,
+  name: string,
+): Promise<Result<{ readonly node: string; readonly entry: TrashEntry }>> {
+  const [, id, node = ''] = /^([^.]+)\.(.+)$/.exec(name) ?? [];
+  const missing = failed(
+    new SkeinError('not-found', `the trash has no copy "${name}": skein volumes trash lists them`),
+  );
+  if (deps.objects.view.get('Node', '', node) === undefined) return missing;
+  const entries = await askNode(deps, node);
+  if (!entries.ok)
+    return failed(
+      new SkeinError('unavailable', `the trash of ${node} is unknown: ${entries.error.message}`),
+    );
+  const entry = entries.value.find((one) => one.id === id && mayUse(request, one));
+  return entry === undefined ? missing : ok({ node, entry });
+}
