@@ -4,7 +4,7 @@
 //
 // The claim comes last, so that it never exists without its data.
 
-import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import type { DeletedVolume, VolumeUndeletion } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { delay, portsOf } from '../client/command-ports.ts';
@@ -16,16 +16,13 @@ import type { Invocation } from '../shell/command.ts';
 import {
   alreadyExists,
   asFailure,
-  isConflict,
   isForbidden,
   isNotFound,
   isOutage,
   refused,
 } from '../shell/failure.ts';
 import {
-  claimOfCopy,
   copyText,
-  copyWithId,
   isCopyOf,
   pathOfCopy,
   readTrash,
@@ -33,20 +30,11 @@ import {
   zoneOfCopy,
 } from './deleted-volumes.ts';
 import type { Copy, Trash, ZoneClient } from './deleted-volumes.ts';
+import { begunCopy, chooseCopy, undeletedClaim, whyUnsettled } from './undeletion-plan.ts';
+import type { UndeleteOptions } from './undeletion-plan.ts';
 import { skeinPath } from './volume-reports.ts';
 
 const POLL_INTERVAL_MS = 250;
-
-export interface UndeleteOptions {
-  readonly namespace: string;
-  /** The name of the deleted claim. */
-  readonly claim: string;
-  /** The name of the new claim. */
-  readonly name: string;
-  /** The id of the copy that the user has chosen. */
-  readonly id: string | undefined;
-  readonly timeoutMs: number;
-}
 
 /**
  * Repeats `step`, also through an outage, until it returns nothing. Otherwise it says what is still missing, for the
@@ -84,9 +72,9 @@ async function create(client: Client, path: string, body: object): Promise<void>
   });
 }
 
-async function remove(client: Client, path: string, body?: object): Promise<void> {
-  await client.json({ method: 'DELETE', path, body }).catch((error: unknown) => {
-    if (!isNotFound(error) && !isConflict(error)) throw error;
+async function remove(client: Client, path: string): Promise<void> {
+  await client.json({ method: 'DELETE', path }).catch((error: unknown) => {
+    if (!isNotFound(error)) throw error;
   });
 }
 
@@ -107,48 +95,6 @@ const statusIn = async (
   { namespace, name }: UndeleteOptions,
 ): Promise<VolumeUndeletion['status'] | undefined> =>
   (await find<VolumeUndeletion>(client, `${undeletionsPath(namespace)}/${name}`))?.status;
-
-const begunCopy = (
-  { copies }: Pick<Trash, 'copies'>,
-  { namespace, name }: UndeleteOptions,
-): Copy | undefined => copies.find(({ status }) => status.undeletingAs === `${namespace}/${name}`);
-
-function noCopyText(
-  { copies, unknown }: Pick<Trash, 'copies' | 'unknown'>,
-  { namespace, claim }: UndeleteOptions,
-): string {
-  if (unknown.length > 0)
-    return `The trash has no known copy of claim ${namespace}/${claim}. Repeat this command once all copies are known, and before you deploy again.`;
-  const namesake = copies.find(({ status }) => status.origin?.claim === claim);
-  const hint =
-    namesake === undefined
-      ? '`skein volumes trash` lists what it has'
-      : `It has ${claimOfCopy(namesake)}: add -n ${namesake.status.origin?.namespace}`;
-  return `The trash has no copy of claim ${namespace}/${claim}. ${hint}.`;
-}
-
-/** The copy that an earlier run has begun with, else the user's choice, else the newest. Throws if there is none. Pure. */
-export function chooseCopy(
-  trash: Pick<Trash, 'copies' | 'unknown'>,
-  options: UndeleteOptions,
-): Copy {
-  const { namespace, claim, name, id } = options;
-  const begun = begunCopy(trash, options);
-  if (begun !== undefined && (id ?? begun.status.id) !== begun.status.id)
-    throw refused(
-      `Claim ${namespace}/${name} is being undeleted from copy ${begun.status.id}. Finish that without --copy, or give the other copy another name with --as NAME.`,
-    );
-  if (begun !== undefined) return begun;
-  if (id !== undefined) return copyWithId(trash, id);
-  const newest = trash.copies.find((copy) => isCopyOf(copy, namespace, claim));
-  if (newest === undefined) throw refused(noCopyText(trash, options));
-  // An unknown copy may be a later state of this volume, or the volume that this one has replaced.
-  if (trash.unknown.length > 0)
-    throw refused(
-      `The newest known data is ${copyText(newest)}, but a machine or zone whose copies are unknown may have the data that you want. Retry once they are known, or add --copy ${newest.status.id}.`,
-    );
-  return newest;
-}
 
 const nameTaken = ({ namespace, name }: UndeleteOptions): Error =>
   refused(
@@ -175,24 +121,6 @@ async function remainsIn(
     if ((await findOriginal(client, claimPath(options))) !== undefined) throw nameTaken(options);
   return (
     holders[0] && `zone ${holders[0].zone} has not learned of the deletion of ${namespace}/${name}`
-  );
-}
-
-/** Why it is too early to choose a copy: the newest may be on its way, or a standby still has the claim's name. Pure. */
-export function whyUnsettled(
-  { pending, unknown }: Pick<Trash, 'pending' | 'unknown'>,
-  { namespace, claim, name, id }: UndeleteOptions,
-): string | undefined {
-  if (id !== undefined) return undefined;
-  // A standby stays while its primary is unreachable.
-  const awaited = pending.find(({ claim: of, isStandby }) =>
-    isStandby
-      ? of === `${namespace}/${name}` && unknown.length === 0
-      : of === `${namespace}/${claim}`,
-  );
-  return (
-    awaited &&
-    `the volume of ${awaited.claim} on ${awaited.node} is not in the trash yet; --copy ID takes a copy that is`
   );
 }
 
@@ -251,62 +179,6 @@ async function prepareNamespace(
     (await isSpreadIn(holder)) ? undefined : `zone ${copy.zone} lacks namespace ${namespace}`,
   );
   return own;
-}
-
-/** Under another name, the claim gets no labels or annotations, so that no Compose project takes it for its own. Pure. */
-export function undeletedClaim(
-  copies: readonly Copy[],
-  { status }: Copy,
-  { namespace, name }: Pick<UndeleteOptions, 'namespace' | 'name'>,
-): PersistentVolumeClaim {
-  // The node of a standby may never have seen the claim.
-  const [details] = [status, ...copies.map((copy) => copy.status)].flatMap(({ volume, origin }) =>
-    volume === status.volume && origin?.claim === name ? (origin.details ?? []) : [],
-  );
-  const { labels = {}, annotations = {} } = details ?? {};
-  return {
-    apiVersion: 'v1',
-    kind: 'PersistentVolumeClaim',
-    metadata: { namespace, name, labels, annotations: { ...annotations } },
-    spec: {
-      accessModes: status.origin?.accessModes ?? ['ReadWriteOnce'],
-      storageClassName: status.storageClassName,
-      resources: { requests: { storage: status.size } },
-    },
-  };
-}
-
-/**
- * A pod is marked as a single writer when it is created, and only if its claim exists. Without the mark it is not
- * fenced, or never starts. Pure.
- */
-export const lacksWriterMark = ({ metadata, spec, status }: Pod, claim: string): boolean =>
-  status?.phase === 'Pending' &&
-  metadata?.annotations?.['skein.dev/single-writer'] === undefined &&
-  (spec?.volumes ?? []).some(
-    ({ persistentVolumeClaim: source }) => source?.claimName === claim && source.readOnly !== true,
-  );
-
-/** Has controllers replace the pods that have waited for the claim since before it existed. */
-async function replaceWaitingPods(
-  { terminal }: Invocation,
-  client: Client,
-  { namespace, name: claim }: UndeleteOptions,
-): Promise<void> {
-  const path = `${namespacePath(namespace)}/pods`;
-  const { items } = await client.json<{ readonly items: readonly Pod[] }>({
-    path,
-    isOfOwnZone: true,
-  });
-  for (const { metadata } of items.filter((pod) => lacksWriterMark(pod, claim))) {
-    const { name, uid, ownerReferences = [] } = metadata!;
-    if (ownerReferences.some(({ controller }) => controller === true))
-      await remove(client, `${path}/${name}`, { preconditions: { uid } });
-    else
-      terminal.err(
-        `Warning: pod ${name} is older than the claim, so it cannot be fenced: create it again\n`,
-      );
-  }
 }
 
 /** Names a zone that has the new claim, and does not know yet where its volume is. */
@@ -380,7 +252,6 @@ export async function undeleteVolume(
       ? undefined
       : `the claim is not bound: see skein why pvc/${name} -n ${namespace}`;
   });
-  if (copy.status.role !== 'volume') await replaceWaitingPods(invocation, holder, options);
 
   await until(() => zoneUnaware(trash.zones, holder, options));
   // From now on the volume itself ties the claim to its zone.

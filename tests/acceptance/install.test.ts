@@ -166,9 +166,15 @@ describe('the installation of Skein', function () {
     );
   });
 
-  it('is purged after a question, which leaves the machine as it was before', async () => {
-    await bare.run(APPLICATION);
-    await untilPrinted(bare, 'skein get pod stateful', /1\/1 +Running/);
+  it('is purged after a question, with its trash, which leaves the machine as it was before', async () => {
+    const deploy = async (): Promise<void> => {
+      await bare.run(APPLICATION);
+      await untilPrinted(bare, 'skein get pod stateful', /1\/1 +Running/);
+    };
+    await deploy();
+    await bare.run('skein exec stateful -- touch /data/file; skein delete pod/stateful pvc/data');
+    await deploy();
+    await untilPrinted(bare, 'skein volumes trash', /^default +data .* docker /m);
     await assertRefused(docker, 'skein uninstall --purge', /add --yes/);
     const answer = (word: string): string =>
       `echo ${word} | script -qec 'skein uninstall --purge' /dev/null`;

@@ -58,6 +58,16 @@ describe('skein apply', () => {
     );
   });
 
+  it('fails for an object that is being deleted, unless it removes a finalizer', async () => {
+    const held = text(configMap('held', {}, { finalizers: ['example.org/hold'] }));
+    await apply(held);
+    await api.fixture.json('DELETE', `${MAPS}/held`);
+    const { code, err } = await apply(held);
+    assert.equal(code, 1);
+    assert.match(err, /configmap\/held: it is being deleted/);
+    assert.equal((await apply(text(configMap('held', {})))).code, 0);
+  });
+
   it('applies known kinds when another kind is unknown, and exits with 1', async () => {
     const extra = { apiVersion: 'monitoring.example/v1', kind: 'Monitor', metadata: { name: 'm' } };
     const ran = await apply(text(extra, configMap('fine', { a: 'b' })));

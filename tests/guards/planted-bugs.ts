@@ -29,6 +29,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   'a pod with a geo-replicated claim is deleted': [
     ['actors/zone/federation/writers/volume-plan', "pod.status?.phase === 'Pending'", 'true', 'actors/zone/federation/writers/volume-plan'],
     ['actors/zone/federation/writers/volume-plan', 'replicatedClaim(primary, name))', 'true)', 'actors/zone/federation/writers/volume-plan'],
+    ['actors/zone/federation/writers/volume-plan', '.some(isDropped)', '.length > 0', 'actors/zone/federation/writers/volume-plan'],
     ['actors/zone/federation/writers/volume-plan', 'isWritingZone(records, primary)', 'false', 'actors/zone/federation/writers/volume-plan'],
   ],
   'a standby zone takes over': [
@@ -115,15 +116,15 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/node/storage/trash/trash-plan', 'neededBytes <= space.availableBytes + trashBytes', 'true', 'actors/node/storage/trash/node-trash'],
     ['actors/node/storage/trash/node-trash', 'volume === undefined ||', 'true ||', 'actors/node/storage/trash/node-trash'],
     ['actors/api/authorization/authorizer', '...TRASH_RESOURCES,', '', 'actors/resources/storage/trash-resources'],
-    ['actors/resources/storage/trash-resources', '&& mayUse(request, one)', '', 'actors/resources/storage/trash-resources'],
+    ['actors/resources/storage/trash-access', '&& mayUse(request, one)', '', 'actors/resources/storage/trash-resources'],
   ],
   'a claim gets the data of a deleted volume': [
     ['actors/resources/storage/undelete-request', 'reserved !== undefined', 'false', 'actors/resources/storage/undelete-request'],
     ['actors/node/containers/volumes/disk/trash-directory', 'if (await exists(path))', 'if (false)', 'actors/node/storage/trash/trash-directory'],
-    ['cli/storage/undeletion', 'if (trash.unknown.length > 0)', 'if (false)', 'cli/storage/undeletion'],
+    ['cli/storage/undeletion-plan', 'if (trash.unknown.length > 0)', 'if (false)', 'cli/storage/undeletion-plan'],
   ],
-  'a waiting pod is replaced for an undeleted claim': [
-    ['cli/storage/undeletion', "status?.phase === 'Pending'", 'true', 'cli/storage/undeletion'],
+  'a geo-replicated volume is released in a zone that never bound it': [
+    ['actors/objects/federation/deletion-records', '.includes(uid)', '.length > 0', 'actors/zone/federation/writers/volume-plan'],
   ],
   'a claim gets another volume': [
     ['actors/zone/storage/moves/move-plan', 'running.length === 0', 'true', 'actors/zone/storage/move-plan'],

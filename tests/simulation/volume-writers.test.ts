@@ -1,6 +1,7 @@
 // A single-node volume is never mounted on two machines, whatever happens to peers, links, power and Nodes.
 
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, fail } from 'node:assert/strict';
+import { isMarkedSingleWriter } from '../../actors/kinds/pod/single-writer.ts';
 import { createSeededRandom, pick } from '../../runtime/index.ts';
 import { INJECTED } from './adapter-faults.ts';
 import { call, type ApiCall } from './api-client.ts';
@@ -106,6 +107,17 @@ describe('a volume for a single machine of a simulated cluster', () => {
     const hasMoved = (): boolean => ![undefined, first.name].includes(disks.mountedOn(VOLUME)[0]);
     await until('it is mounted elsewhere', hasMoved, 60_000);
     deepEqual(wrongs, []);
+  });
+
+  it('has a single writer, even if the pod is older than the claim', async () => {
+    const disks = createSimulatedStorage(fail);
+    const { cluster, create, until } = await raiseStage({ seed: 1, storage: disks });
+    const pods = () => cluster.up()[0]!.life.peer.objects.view.list('Pod');
+    await create(...objects.at(-1)!);
+    await until('the pod exists', () => pods().length === 1, 60_000);
+    for (const [path, body] of objects.slice(0, -1)) await create(path, body);
+    await until('it runs', () => pods()[0]?.status?.phase === 'Running', 60_000);
+    deepEqual(pods().map(isMarkedSingleWriter), [true]);
   });
 
   it('goes on once a person says that such a machine is off', async () => {

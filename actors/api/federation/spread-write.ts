@@ -1,7 +1,12 @@
 // Decides which writes belong to another zone: those of objects in a spread namespace with a remote home zone.
 
 import { isObject } from '../../../runtime/index.ts';
-import { unchangedKey, type Compare, type Operation } from '../../../consensus/index.ts';
+import {
+  unchangedKey,
+  type Compare,
+  type Operation,
+  type StoreView,
+} from '../../../consensus/index.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { objectKey, storeKey } from '../../objects/store/object-keys.ts';
 import {
@@ -12,7 +17,12 @@ import {
 import { charterKey, ownZone, spreadOf, type Spread } from '../../objects/federation/charter.ts';
 import { handoverKey, holdsHome } from '../../objects/federation/home-zone.ts';
 import { isRunOfFollowingCronJob } from '../../objects/federation/job-assignments.ts';
-import { formatOrigin, originKey, originOf } from '../../objects/federation/mirror-origins.ts';
+import {
+  formatOrigin,
+  originKey,
+  originOf,
+  readOrigin,
+} from '../../objects/federation/mirror-origins.ts';
 import { areWritersStopped } from '../../objects/federation/move-phases.ts';
 import { isEnding } from '../../objects/finalizers.ts';
 import { mirrorModeIn } from '../../objects/federation/optional-kinds.ts';
@@ -27,6 +37,10 @@ import { isPerson } from './remote-user.ts';
 import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
 
 const READS: ReadonlySet<Verb> = new Set<Verb>(['get', 'list', 'watch']);
+
+/** The mirror of a namespace outlasts this zone's part in it for a moment. A write would be removed with the mirror. */
+const isBeingLeft = (records: StoreView, name: string): boolean =>
+  readOrigin(records, storeKey({ kind: 'Namespace', namespace: '', name })) !== undefined;
 
 /**
  * How this zone shares what the request writes; undefined for reads, and for objects that are local to each zone.
@@ -43,6 +57,10 @@ function spreadOfWrite(
   // Each zone has a status of its own, and signs its own tokens.
   if (subresource !== '' && subresource !== 'scale') return undefined;
   const spread = spreadOf(store.view, shared);
+  if (spread === undefined && !verb.startsWith('delete') && isBeingLeft(store.view, shared))
+    throw unavailable(
+      `this zone is leaving namespace ${shared}: nothing was changed, use its home zone`,
+    );
   if (spread?.isHome === true && holdsHome(store.view, shared) === 'no') {
     throw unavailable(
       `namespace ${shared} is moving to another zone: nothing was changed, try again`,

@@ -2,6 +2,7 @@
 
 import { isObject } from '../../../runtime/index.ts';
 import { allocationKey, bindTransaction } from '../../objects/scheduling/allocation.ts';
+import { withLateWriterMark } from '../../objects/pod-admission/volume-writer.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { answer, namesOf, type Exchange } from '../exchange.ts';
@@ -54,7 +55,7 @@ export async function bind(exchange: Exchange): Promise<ApiResponse> {
     const node = lookUp(exchange, 'Node', '', target, newest);
     if (node === undefined) throw notFound(NODES, target);
     const transaction = bindTransaction({
-      pods: [pod as Stored<'Pod'>],
+      pods: [withLateWriterMark(gateway.objects.view, gateway.store.view, pod as Stored<'Pod'>)],
       node: node as Stored<'Node'>,
       record: gateway.store.view.get(allocationKey(target)),
       now: timestamp(gateway.clock.wallMs()),

@@ -6,7 +6,7 @@ import { controllerOf } from '../meta/meta.ts';
 import { isMirror } from './mirror-pod.ts';
 
 /**
- * Set this to `"true"` on a pod at its creation. Such a pod runs only under a lease, and is replaced only when it has
+ * Set this to `"true"` on a pod at its creation; binding sets it too, for a claim that came later. Such a pod runs only under a lease, and is replaced only when it has
  * surely ended. StatefulSets set it; with `"false"` in their template they get ordinary pods, which may overlap.
  */
 export const SINGLE_WRITER = 'skein.dev/single-writer';

@@ -2,6 +2,7 @@
 // time. Such pods never run twice.
 
 import type { Pod, Volume } from 'kubernetes-types/core/v1.d.ts';
+import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { SINGLE_WRITER } from '../../kinds/pod/single-writer.ts';
 import { GEO_PROVISIONER, isGeoVolume } from '../storage/geo-volumes.ts';
@@ -13,7 +14,7 @@ import {
   NO_PROVISIONER,
   storageClassOf,
 } from '../storage/volume-claims.ts';
-import type { Admission, PodAdmissionContext } from './pod-admission.ts';
+import type { PodAdmissionContext } from './pod-admission.ts';
 import { expectedClassOf } from '../storage/survival-goal.ts';
 
 /** Whether several machines can reach the volume, unlike a directory on one machine. */
@@ -66,7 +67,10 @@ export const writesToGeoVolume = (view: PodAdmissionContext['view'], pod: Readon
   });
 
 /** Marks the pod as a single writer if its volumes require it. An explicit setting on the pod is left unchanged. */
-export const withWriterMark: Admission = (pod, { view }) => {
+export function withWriterMark<P extends Pod>(
+  pod: P,
+  { view }: Pick<PodAdmissionContext, 'view'>,
+): P {
   const { annotations } = pod.metadata ?? {};
   if (annotations?.[SINGLE_WRITER] !== undefined) return pod;
   if (!writesToMovableVolume(view, pod) && !writesToGeoVolume(view, pod)) return pod;
@@ -74,4 +78,11 @@ export const withWriterMark: Admission = (pod, { view }) => {
     ...pod,
     metadata: { ...pod.metadata, annotations: { ...annotations, [SINGLE_WRITER]: 'true' } },
   };
-};
+}
+
+/** For a pod that is being bound to a node. At its creation, its claims may not have existed. */
+export const withLateWriterMark = <P extends Pod>(
+  view: PodAdmissionContext['view'],
+  records: Pick<StoreView, 'get'>,
+  pod: P,
+): P => (hasLevelFeature(records, 'late-writer-marks') ? withWriterMark(pod, { view }) : pod);

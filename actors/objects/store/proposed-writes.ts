@@ -4,6 +4,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { KeyValue } from '../../../consensus/index.ts';
 import type { Behalf } from './write-origin.ts';
 import type { KindId, KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
+import { SINGLE_WRITER } from '../../kinds/pod/single-writer.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { ObjectView } from '../objects.ts';
 
@@ -91,9 +92,15 @@ const nodeNameOf = (pod: KubernetesObject): string => (pod as Pod).spec?.nodeNam
 export const isBinding = (old: KubernetesObject, next: KubernetesObject): boolean =>
   nodeNameOf(old) === '' && nodeNameOf(next) !== '';
 
-/** The pod `old`, bound to the node of `next`. */
+/** The pod `old`, bound to the node of `next`. A binding may mark it as a single writer. */
 export function boundAs(next: KubernetesObject, old: KubernetesObject): KubernetesObject {
   const pod = old as Pod;
   const spec = { containers: [], ...pod.spec, nodeName: nodeNameOf(next) };
-  return { ...pod, spec } as KubernetesObject;
+  const mark = next.metadata?.annotations?.[SINGLE_WRITER] === 'true' && {
+    [SINGLE_WRITER]: 'true',
+  };
+  const metadata = mark
+    ? { ...pod.metadata, annotations: { ...mark, ...pod.metadata?.annotations } }
+    : pod.metadata;
+  return { ...pod, metadata, spec } as KubernetesObject;
 }

@@ -68,11 +68,16 @@ const isAwaiting = ({ volumes }: Placed): boolean => volumes.some((one) => one.i
  * Adds pods to one node's allocation record, if the record is unchanged since the decision. For a pod that waits for a
  * CSI driver, only the volume choice is written; the pod is scheduled again once its volume exists.
  */
-function bindNode({ node, use }: NodeView, placed: readonly Placed[], nowMs: number): Parcel {
+function bindNode(
+  { storage }: ClusterView,
+  { node, use }: NodeView,
+  placed: readonly Placed[],
+  nowMs: number,
+): Parcel {
   const ready = placed.filter((one) => !isAwaiting(one));
   const pods = ready.map(({ pending }) => pending);
   const transaction = bindTransaction({
-    pods: pods.map(({ pod }) => pod),
+    pods: pods.map(({ pod }) => storage.withWriterMark(pod)),
     node,
     record: use.record,
     now: timestamp(nowMs),
@@ -121,10 +126,15 @@ function joined(parcels: readonly Parcel[], limit: number): readonly Parcel[] {
 }
 
 /** Binds only the first pods, if all of them are too many for one transaction. */
-function bindSome(node: NodeView, placed: readonly Placed[], nowMs: number): Parcel {
-  const parcel = bindNode(node, placed, nowMs);
+function bindSome(
+  view: ClusterView,
+  node: NodeView,
+  placed: readonly Placed[],
+  nowMs: number,
+): Parcel {
+  const parcel = bindNode(view, node, placed, nowMs);
   if (placed.length === 1 || fits(parcel)) return parcel;
-  return bindSome(node, placed.slice(0, placed.length >> 1), nowMs);
+  return bindSome(view, node, placed.slice(0, placed.length >> 1), nowMs);
 }
 
 /**
@@ -141,7 +151,7 @@ export function bindings(
   const byNode = placedByNode(decisions);
   const parcels = view.nodes.flatMap((node) => {
     const placed = byNode.get(node.traits.name);
-    return placed === undefined ? [] : [bindSome(node, placed, nowMs)];
+    return placed === undefined ? [] : [bindSome(view, node, placed, nowMs)];
   });
   return joined(parcels, limit);
 }
@@ -170,7 +180,7 @@ export function bindingsTogether(
   const byNode = placedByNode(decisions);
   const parcels = view.nodes.flatMap((node) => {
     const placed = byNode.get(node.traits.name);
-    return placed === undefined ? [] : [bindNode(node, placed, nowMs)];
+    return placed === undefined ? [] : [bindNode(view, node, placed, nowMs)];
   });
   if (parcels.length === 0) return [];
   const { notes, ...whole } = parcels.reduce(join);

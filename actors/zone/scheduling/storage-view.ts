@@ -2,6 +2,7 @@
 
 import type { StoreView } from '../../../consensus/index.ts';
 import { localCapacityBytes, promisedStorage } from '../../objects/storage/local-storage.ts';
+import { withLateWriterMark } from '../../objects/pod-admission/volume-writer.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { zoneRefusal } from '../../objects/federation/claim-zones.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -10,6 +11,8 @@ export interface StorageView {
   readonly claim: (namespace: string, name: string) => Stored<'PersistentVolumeClaim'> | undefined;
   /** Why no pod of this zone may use the claim; undefined if pods may use it. */
   readonly zoneRefusal: (claim: Stored<'PersistentVolumeClaim'>) => string | undefined;
+  /** The pod as it is bound: marked as a single writer if its claims require that. */
+  readonly withWriterMark: (pod: Stored<'Pod'>) => Stored<'Pod'>;
   readonly volume: (name: string) => Stored<'PersistentVolume'> | undefined;
   readonly volumes: () => readonly Stored<'PersistentVolume'>[];
   readonly storageClass: (name: string) => Stored<'StorageClass'> | undefined;
@@ -30,7 +33,7 @@ export interface StorageView {
 
 /** The storage view is a snapshot, so create a new one for each view of the zone. */
 export function storageView(
-  objects: Pick<ObjectView, 'get' | 'list' | 'podsMarked' | 'podsOnNode'>,
+  objects: Pick<ObjectView, 'get' | 'keys' | 'list' | 'podsMarked' | 'podsOnNode'>,
   records?: Pick<StoreView, 'get' | 'range'>,
 ): StorageView {
   const refusals = new Map<string | undefined, string | undefined>();
@@ -42,6 +45,7 @@ export function storageView(
       if (!refusals.has(uid)) refusals.set(uid, records && zoneRefusal(objects, records, claim));
       return refusals.get(uid);
     },
+    withWriterMark: (pod) => (records ? withLateWriterMark(objects, records, pod) : pod),
     volume: (name) => objects.get('PersistentVolume', '', name),
     volumes: () => objects.list('PersistentVolume'),
     storageClass: (name) => objects.get('StorageClass', '', name),

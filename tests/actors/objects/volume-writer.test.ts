@@ -5,7 +5,6 @@ import type { PersistentVolumeSpec, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { withWriterMark } from '../../../actors/objects/pod-admission/volume-writer.ts';
 import type { PodAdmissionContext } from '../../../actors/objects/pod-admission/pod-admission.ts';
 import type { KindId } from '../../../actors/kinds/kinds.ts';
-import { createSeededRandom } from '../../../runtime/index.ts';
 
 const MARK = 'skein.dev/single-writer';
 
@@ -37,9 +36,7 @@ function markOf(
     metadata: { name: 'a', annotations: said },
     spec: { containers: [], volumes },
   };
-  const admitted = withWriterMark(pod, { view, random: createSeededRandom(1) });
-  assert.ok(typeof admitted !== 'string');
-  return admitted.metadata?.annotations?.[MARK];
+  return withWriterMark(pod, { view }).metadata?.annotations?.[MARK];
 }
 
 describe('pods that write to a volume', () => {
@@ -53,11 +50,11 @@ describe('pods that write to a volume', () => {
   });
 
   it('never run twice if they name a disk themselves, unless they only read it', () => {
-    const admitting = { view: {}, random: createSeededRandom(1) } as unknown as PodAdmissionContext;
+    const admitting = { view: {} } as PodAdmissionContext;
     const marks = [false, true].map((readOnly) => {
       const iscsi = { targetPortal: 'a', iqn: 'iqn.2026-01.test:disks', lun: 1, readOnly };
       const spec = { containers: [], volumes: [{ name: 'data', iscsi }] };
-      return (withWriterMark({ spec }, admitting) as Pod).metadata?.annotations?.[MARK];
+      return withWriterMark<Pod>({ spec }, admitting).metadata?.annotations?.[MARK];
     });
     assert.deepEqual(marks, ['true', undefined]);
   });

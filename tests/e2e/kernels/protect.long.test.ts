@@ -187,6 +187,16 @@ describe('the protected database of the Compose tutorial', function () {
     assert.equal(assigned?.storageClassName, 'replicated');
   });
 
+  it('comes back from `compose down -v` by undelete, with every order and both replicas', async () => {
+    await customer.hangUp();
+    await skein(`compose down -v -f ${FILES.join(' -f ')}`);
+    assert.match(await skein('volumes undelete db-data -n shop'), /has its data again/);
+    await skein(`deploy db -f ${FILES.join(' -f ')}`);
+    await untilReplicated('True');
+    await placeOrders();
+    assert.deepEqual(await customer.lost(), []);
+  });
+
   // Last, because a slow or busy host fails it, and the first failure ends the suite.
   it('took orders again within 30 s of the power cut', () => {
     assert.ok(outageMs <= OUTAGE_LIMIT_MS, `orders failed for ${outageMs} ms:\n${databaseLog}`);

@@ -5,6 +5,7 @@ import { askedSeed } from '../../seeds.ts';
 import { expectPass } from './expect-pass.ts';
 import { generateSequence } from './generator.ts';
 import { KEPT_SEQUENCES } from './kept-sequences.ts';
+import { runSequence } from './run-sequence.ts';
 import { parseSequence } from './sequence.ts';
 
 const SEED_COUNT = 2;
@@ -16,6 +17,13 @@ describe('the simulated owner', () => {
   const first = askedSeed ?? 1;
   for (let seed = first; seed < first + SEED_COUNT; seed++)
     it(`keeps its data with seed ${seed}`, () => expectPass(generateSequence(seed)));
+
+  it('is told that a spread has succeeded by the zone that it leaves out', async () => {
+    const transcript: string[] = [];
+    const print = (line: string): void => void transcript.push(line);
+    await runSequence(parseSequence('1 files: spread aws,office @paris'), { print });
+    assert.match(transcript.join('\n'), /paris\$ skein spread shop --over aws,office => 0/);
+  });
 
   it('repeats a run exactly, with commands that watch and that load modules', async () => {
     const sequence = parseSequence('1 files goal: move office &; restart files; goal nothing');

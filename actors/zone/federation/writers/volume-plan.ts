@@ -315,9 +315,12 @@ const strayPods = (
     return isRunning && claimNamesOf(pod).some((name) => replicatedClaim(primary, name));
   });
 
+const isWaitingOnNode = (pod: Stored<'Pod'>): boolean =>
+  pod.status?.phase === 'Pending' && (pod.spec?.nodeName ?? '') !== '' && !isEnding(pod);
+
 /**
- * The pods that were created before their claim, and so were not marked as single writers. Automatic failover never lets
- * them start, but their successors get the mark.
+ * The pods that got a node without being marked as single writers, as happens below format level 5 if they are older
+ * than their claim. Automatic failover never lets them start, but their successors get the mark.
  */
 const unmarkedPods = (
   { view, namespace }: VolumeFacts,
@@ -326,8 +329,7 @@ const unmarkedPods = (
   failsOverAutomatically(primary)
     ? [...view.podsMarked('volume-claims', namespace)].filter(
         (pod) =>
-          pod.status?.phase === 'Pending' &&
-          !isEnding(pod) &&
+          isWaitingOnNode(pod) &&
           controllerOf(pod) !== undefined &&
           pod.metadata.annotations?.[SINGLE_WRITER] === undefined &&
           writesToGeoVolume(view, pod),
@@ -341,11 +343,7 @@ function podsOfDroppedStandbys({ view, namespace }: VolumeFacts): readonly Store
     return isDroppedStandby(view.get('PersistentVolume', '', volumeName) ?? {});
   };
   return [...view.podsMarked('volume-claims', namespace)].filter(
-    (pod) =>
-      pod.status?.phase === 'Pending' &&
-      (pod.spec?.nodeName ?? '') !== '' &&
-      !isEnding(pod) &&
-      claimNamesOf(pod).some(isDropped),
+    (pod) => isWaitingOnNode(pod) && claimNamesOf(pod).some(isDropped),
   );
 }
 

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';
 import type { Charter } from '../../../../actors/objects/federation/charter.ts';
 import { handoverKey } from '../../../../actors/objects/federation/home-zone.ts';
+import { formatOrigin, originKey } from '../../../../actors/objects/federation/mirror-origins.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { createFixture, pod } from '../api-fixture.ts';
 
@@ -49,5 +50,26 @@ describe('a spread namespace', () => {
     const { items } = await json('GET', '/api/v1/namespaces/shop/configmaps');
     const names = (items as { metadata: { name: string } }[]).map(({ metadata }) => metadata.name);
     assert.deepEqual(names, ['a', 'd']);
+  });
+
+  it('accepts no new object in a zone that has left it, and is about to remove its mirror', async () => {
+    const store = createMemoryStore();
+    const { json } = await createFixture({ store });
+    await json('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
+    const left = {
+      ...charter(1),
+      namespaces: { shop: { home: 'paris', term: 1, zones: ['paris'] } },
+    };
+    const records = {
+      [ownZoneKey]: 'office',
+      [charterKey]: JSON.stringify(left),
+      [originKey('/registry/namespaces/shop')]: formatOrigin({ revision: 1, home: 'paris' }),
+    };
+    for (const [key, value] of Object.entries(records))
+      store.apply({ compare: [], success: [{ type: 'put', key, value }] });
+    const answer = await json('POST', '/api/v1/namespaces/shop/configmaps', {
+      metadata: { name: 'a' },
+    });
+    assert.equal(answer['code'], 503);
   });
 });

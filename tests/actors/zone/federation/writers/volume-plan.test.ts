@@ -3,6 +3,7 @@
 import { deepEqual } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import type { PrimaryRecord } from '../../../../../actors/objects/federation/charter.ts';
+import { deletionRecordOf } from '../../../../../actors/objects/federation/deletion-records.ts';
 import { replicationReport } from '../../../../../actors/objects/federation/writer-status.ts';
 import { nameKey } from '../../../../../actors/objects/node-member.ts';
 import type { ObjectWrite } from '../../../../../actors/objects/objects.ts';
@@ -42,6 +43,10 @@ interface Situation {
   readonly copied?: readonly string[];
   readonly annotations?: Readonly<Record<string, string>>;
   readonly status?: Partial<VolumeStatus>;
+  /** Replaces the volume's metadata, which by default is that of a standby. */
+  readonly metadata?: object;
+  /** The uids of the deleted claims that had the name `data`. */
+  readonly deletedUids?: readonly string[];
 }
 
 /** What zone b writes. Its standby volume is on the node `one`. */
@@ -52,7 +57,7 @@ function writesIn(situation: Situation): readonly ObjectWrite[] {
     ...situation.annotations,
     'skein.dev/standby': 'true',
   };
-  const metadata = { ...volume.metadata, annotations };
+  const metadata = { ...volume.metadata, annotations, ...situation.metadata };
   const shop = { home: 'a', term: 1, writers: { ...WRITERS, ...situation.writers } };
   const records = recordsOf({
     [ownZoneKey]: 'b',
@@ -66,6 +71,9 @@ function writesIn(situation: Situation): readonly ObjectWrite[] {
     ...(situation.isInDoubt && {
       [conflictKey('b', 'shop')]: { lacking: { names: ['PersistentVolumeClaim data'], count: 1 } },
     }),
+    [deletionRecordOf({ kind: 'PersistentVolumeClaim', namespace: 'shop', name: 'data' }).key]: {
+      uids: situation.deletedUids ?? [],
+    },
     ...(isMember && { [nameKey('one')]: 'peer' }),
   });
   const view = viewOf([{ kind: 'PersistentVolume', object: { ...volume, metadata } }, ...objects]);
@@ -121,6 +129,18 @@ describe('a standby volume', () => {
   });
 });
 
+describe('a volume that a zone has taken over without its claim', () => {
+  it('is released only if the deletion of that very claim is recorded', () => {
+    const boundUids = (deletedUids: readonly string[]): readonly unknown[] =>
+      writesIn({
+        writers: { zone: 'b', standby: 'a', claims: { data: { ...claim, claimUid: 'listed' } } },
+        metadata: { annotations: volume.metadata?.annotations },
+        deletedUids,
+      }).flatMap(({ object }) => (object as typeof volume).spec?.claimRef?.uid ?? []);
+    deepEqual([boundUids([]), boundUids(['earlier']), boundUids(['listed'])], [[], [], ['listed']]);
+  });
+});
+
 describe('a pod with a geo-replicated claim', () => {
   const using = (claimName: string): TestObject => {
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }];
@@ -154,6 +174,20 @@ describe('a pod with a geo-replicated claim', () => {
       ],
       [['Pod'], [], []],
     );
+  });
+
+  it('is deleted if it waits for a standby that is being deleted', () => {
+    const bound = { metadata: { namespace: 'shop', name: 'data' }, spec: { volumeName: 'v' } };
+    const pod = { ...using('data').object, status: { phase: 'Pending' } };
+    const objects = [
+      NODE,
+      { kind: 'PersistentVolumeClaim', object: bound },
+      { kind: 'Pod', object: pod },
+    ] as TestObject[];
+    const writers = { zone: 'b', claims: {} };
+    const ending = { deletionTimestamp: '2026-01-01T00:00:00Z' };
+    deepEqual(deleted({ objects, writers, metadata: ending }), ['Pod']);
+    deepEqual(deleted({ objects, writers, terms: [0] }), []);
   });
 
   it('is deleted in the primary zone only for the last step of a move', () => {

@@ -2,13 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { newestFirst, type Copy } from '../../../cli/storage/deleted-volumes.ts';
-import {
-  chooseCopy,
-  lacksWriterMark,
-  undeletedClaim,
-  whyUnsettled,
-} from '../../../cli/storage/undeletion.ts';
-import type { UndeleteOptions } from '../../../cli/storage/undeletion.ts';
+import { chooseCopy, undeletedClaim, whyUnsettled } from '../../../cli/storage/undeletion-plan.ts';
+import type { UndeleteOptions } from '../../../cli/storage/undeletion-plan.ts';
 
 const at = (minute: number): string => new Date(minute * 60_000).toISOString();
 const OPTIONS: UndeleteOptions = {
@@ -111,22 +106,6 @@ describe('an undeletion', () => {
       [waits(false, ['m2']), waits(true, []), waits(true, ['m2'])],
       [true, true, false],
     );
-  });
-
-  it('replaces only pods of the claim that have not started and cannot be fenced', () => {
-    const isReplaced = (phase: string, claimName: string, annotations = {}): boolean => {
-      const volumes = [{ name: 'data', persistentVolumeClaim: { claimName } }];
-      const pod = {
-        metadata: { annotations },
-        spec: { containers: [], volumes },
-        status: { phase },
-      };
-      return lacksWriterMark(pod, 'data');
-    };
-    assert.equal(isReplaced('Pending', 'data'), true);
-    assert.equal(isReplaced('Running', 'data'), false);
-    assert.equal(isReplaced('Pending', 'other'), false);
-    assert.equal(isReplaced('Pending', 'data', { 'skein.dev/single-writer': 'true' }), false);
   });
 
   it('gives the claim its labels from any copy, unless it gets another name', () => {
