@@ -46,7 +46,7 @@ const erase: OwnerCommand = async (owner, call) => {
   if (apps.get(app) === 'undeleting' && !(await finishUndeletion(owner, call))) return false;
   if (!apps.has(app) || !(await deleteWorkload(owner, call))) return false;
   apps.set(app, 'deleting');
-  const zone = zoneOfClaim(owner, app, call.zone);
+  const { zone } = call;
   const line = `delete pvc/${claimNameOf(app)} --ignore-not-found`;
   const isDeleted = await checker.giveUp(app, async () => {
     const { isDone, output } = await laptop.run(zone, line);
