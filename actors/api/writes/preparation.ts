@@ -9,7 +9,7 @@ import type { FieldError } from '../../kinds/rules/field-errors.ts';
 import type { PartName, StatusSubresource } from '../../kinds/kind-definition.ts';
 import { idleFieldsOf } from '../../kinds/effects/idle-fields.ts';
 import { isCustom } from '../../kinds/kinds.ts';
-import type { KindName, KindId, KubernetesObject, ObjectTypes } from '../../kinds/kinds.ts';
+import type { KindName, KindId, KubernetesObject, ObjectTypes, Stored } from '../../kinds/kinds.ts';
 import { randomNameSuffix } from '../../kinds/meta/meta.ts';
 import { finalizerWarnings } from '../../kinds/rules/meta-validation.ts';
 import { readServed } from '../../kinds/served-kinds.ts';
@@ -35,6 +35,7 @@ import type { AdmissionView } from './change.ts';
 import type { Written } from './managed-fields.ts';
 import { badRequest, forbidden, invalid, type StatusCause, type StatusError } from '../status.ts';
 import { movedClassWarnings } from '../../kinds/core/previous-classes.ts';
+import { droppedImageWarnings } from '../../objects/images/zone-images.ts';
 import { protectionWarnings } from './protection-warnings.ts';
 import { ruleWarnings } from './rule-warnings.ts';
 
@@ -216,6 +217,11 @@ function warn(exchange: Exchange, object: KubernetesObject, old?: KubernetesObje
     addWarnings(
       exchange,
       protectionWarnings(gateway.objects.view, gateway.store.view, kind, object, old),
+    );
+  if (kind === 'Placement' && !isSame)
+    addWarnings(
+      exchange,
+      droppedImageWarnings(gateway.objects.view, gateway.store.view, object as Stored<'Placement'>),
     );
   if (kind === 'StatefulSet' && old !== undefined)
     addWarnings(

@@ -1,6 +1,7 @@
 // The loaded images that spread namespaces would lose with a zone. Pure.
 
 import type { StoreView } from '../../../consensus/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 import { namespaceOfImage } from '../../kinds/values/namespace-image.ts';
 import { spreadOf } from '../federation/charter.ts';
 import { allSpreadImages, type SpreadImage } from '../federation/spread-images.ts';
@@ -41,4 +42,22 @@ export function soleImagesOf(
         isAdoptable: isAccepted && namespaceOfImage(image.name) === image.namespace,
       };
     });
+}
+
+/** The warnings for a Placement that leaves out a zone from which alone its namespace has images. */
+export function droppedImageWarnings(
+  view: Pick<ObjectView, 'get'>,
+  records: Pick<StoreView, 'get' | 'range'>,
+  { metadata: { namespace }, spec }: Stored<'Placement'>,
+): readonly string[] {
+  const { among = [], home } = spreadOf(records, namespace) ?? {};
+  const dropped = among.filter((zone) => zone !== home && spec?.zones?.includes(zone) === false);
+  return dropped.flatMap((zone) =>
+    soleImagesOf(view, records, zone)
+      .filter((image) => image.namespace === namespace)
+      .map(
+        ({ name }) =>
+          `the image ${name} was loaded only in zone ${zone}, so the other zones lose it: load it in zone ${home}`,
+      ),
+  );
 }

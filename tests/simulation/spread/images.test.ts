@@ -73,6 +73,14 @@ describe('the images of a spread namespace', () => {
       ],
     );
 
+    const { warnings } = await shop.send(
+      'paris',
+      'PATCH',
+      '/apis/skein.dev/v1/namespaces/shop/placements/placement?dryRun=All',
+      { spec: { zones: ['paris', 'london'] } },
+    );
+    assert.match(warnings.join(), /tool:1 was loaded only in zone office/);
+
     // Simulated machines store no blobs, so one is played.
     const peer = shop.peer('paris');
     const members = () => [{ peer: peer.mesh.self, facts: { drivers: ['cri'] } }];
