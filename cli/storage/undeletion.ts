@@ -132,13 +132,14 @@ async function settledTrash(
 ): Promise<Trash> {
   let trash = await readTrash(invocation);
   if (begunCopy(trash, options) !== undefined) return trash;
-  await until(() => remainsIn(trash.zones, options));
   await until(async () => {
+    // The trash is read last, so that it has the volume of a claim that is gone.
+    const remains = await remainsIn(trash.zones, options);
     trash = await readTrash(invocation);
     const name = `${options.namespace}/${options.name}`;
     if (trash.pending.some(({ claim, isLive }) => isLive && claim === name))
       throw nameTaken(options);
-    return whyUnsettled(trash, options);
+    return remains ?? whyUnsettled(trash, options);
   });
   return trash;
 }

@@ -53,7 +53,7 @@ const erase: OwnerCommand = async (owner, call) => {
     const [, advice] = /run: skein (delete pv .+)/.exec(output) ?? [];
     return advice === undefined ? isDone : laptop.skein(zone, advice);
   });
-  if (isDeleted) apps.set(app, 'absent');
+  if (isDeleted && apps.get(app) !== 'undeleting') apps.set(app, 'absent');
   return isDeleted;
 };
 
