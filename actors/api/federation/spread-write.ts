@@ -12,6 +12,7 @@ import { objectKey, storeKey } from '../../objects/store/object-keys.ts';
 import {
   isMirrorable,
   isOptionalKind,
+  mirrorModeOf,
   RUNS_ONCE,
 } from '../../objects/federation/mirrored-kinds.ts';
 import { charterKey, ownZone, spreadOf, type Spread } from '../../objects/federation/charter.ts';
@@ -53,14 +54,15 @@ function spreadOfWrite(
   if (READS.has(verb)) return undefined;
   const kind = objects.view.kinds().at(group, version, plural)?.id;
   const shared = kind === 'Namespace' ? name : namespace;
-  if (kind === undefined || mirrorModeIn(store.view, kind, shared) === 'own') return undefined;
   // Each zone has a status of its own, and signs its own tokens.
-  if (subresource !== '' && subresource !== 'scale') return undefined;
+  if (kind === undefined || (subresource !== '' && subresource !== 'scale')) return undefined;
   const spread = spreadOf(store.view, shared);
-  if (spread === undefined && !verb.startsWith('delete') && isBeingLeft(store.view, shared))
+  const isLeft = spread === undefined && isBeingLeft(store.view, shared);
+  if (isLeft && mirrorModeOf(kind) !== 'own' && !verb.startsWith('delete'))
     throw unavailable(
       `this zone is leaving namespace ${shared}: nothing was changed, use its home zone`,
     );
+  if (mirrorModeIn(store.view, kind, shared) === 'own') return undefined;
   if (spread?.isHome === true && holdsHome(store.view, shared) === 'no') {
     throw unavailable(
       `namespace ${shared} is moving to another zone: nothing was changed, try again`,
