@@ -16,8 +16,20 @@ import { storeKey } from '../store/object-keys.ts';
 import { isOfDeletedClaim } from './deletion-records.ts';
 import { readOrigin } from './mirror-origins.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
-import { charterOf, ownZone, spreadOf, type ReplicatedClaim } from './charter.ts';
-import { creationOf, hasVolume, isEphemeral, volumeReports } from './volume-reports.ts';
+import {
+  charterOf,
+  ownZone,
+  spreadOf,
+  type PrimaryRecord,
+  type ReplicatedClaim,
+} from './charter.ts';
+import {
+  creationOf,
+  hasVolume,
+  isEphemeral,
+  volumeReportOf,
+  volumeReports,
+} from './volume-reports.ts';
 import { templateClaims } from './template-claims.ts';
 import { hasGeoClass } from './writer-workloads.ts';
 import {
@@ -69,6 +81,24 @@ export function zonesWithVolume(records: Records, claim: Claim): readonly string
   const members = others.filter(isMember);
   const present = [...(hasVolume(claim) ? [self] : []), ...members];
   return (present.length > 0 ? present : others).sort();
+}
+
+/**
+ * Whether a zone that was going to provide the claim's volume leaves that to the primary zone. Until it has learned of
+ * the primary record, it may create a volume at any moment, and the primary zone would create a second one.
+ */
+export function hasYielded(
+  records: Pick<StoreView, 'get'>,
+  zone: string,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+  primary: Pick<PrimaryRecord, 'zone' | 'claims'>,
+): boolean {
+  const isOutside = spreadOf(records, namespace)?.among.includes(zone) !== true;
+  if (zone === primary.zone || isOutside || Object.hasOwn(primary.claims, name)) return true;
+  const report = volumeReportOf(records, zone, namespace, name);
+  if (report === undefined || report.hasVolume) return false;
+  const ids = Object.values(primary.claims).map(({ id }) => id);
+  return report.knownVolume === undefined || ids.length === 0 || ids.includes(report.knownVolume);
 }
 
 /** The primary zone, for a geo-replicated claim that has its volume there or has none yet. */

@@ -28,6 +28,11 @@ const volumeReportSchema = z.object({
   hasVolume: z.boolean(),
   /** The zone is the claim's primary zone. Releases up to 0.4.0 do not set it. */
   isReplicated: z.literal(true).exactOptional(),
+  /**
+   * For a claim without a volume: a volume of the primary record that the zone has, or '' if there is none. A zone that
+   * knows the record leaves new volumes to the primary zone. Releases up to 0.4.0 do not set it.
+   */
+  knownVolume: z.string().exactOptional(),
 });
 export type VolumeReport = RecordValue<typeof volumeReportSchema>;
 
@@ -72,6 +77,14 @@ export const volumeReportsOf = (
   namespace: string,
 ): ReadonlyMap<string, VolumeReport> => reportRecords.list(records, `${zone}/${namespace}/claims/`);
 
+export const volumeReportOf = (
+  records: Pick<StoreView, 'get'>,
+  zone: string,
+  namespace: string,
+  name: string,
+): VolumeReport | undefined =>
+  reportRecords.at(`${zone}/${namespace}/claims/${name}`).read(records);
+
 /** The reports about the claim with this name, by zone. */
 export const volumeReports = (
   records: Records,
@@ -80,7 +93,7 @@ export const volumeReports = (
 ): ReadonlyMap<string, VolumeReport> =>
   new Map(
     reportingZones(records).flatMap((zone) => {
-      const report = reportRecords.at(`${zone}/${namespace}/claims/${name}`).read(records);
+      const report = volumeReportOf(records, zone, namespace, name);
       return report === undefined ? [] : [[zone, report]];
     }),
   );

@@ -33,6 +33,8 @@ export interface GeoWorkload {
   readonly name: string;
   /** How many geo-replicated claims its pods use. */
   readonly count: number;
+  /** The names of those claims; of each template, only the first pod's. */
+  readonly claims: readonly string[];
   /** Its claims and claim templates of other classes. */
   readonly others: readonly string[];
 }
@@ -58,6 +60,7 @@ export function geoWorkloads(
     const claims = [
       ...templateClaims(workload).map((claim) => ({
         name: claim,
+        first: claim,
         count: Number(isGeo(claim, view.get('PersistentVolumeClaim', namespace, claim))),
       })),
       ...volumeClaimTemplates.map((template) => {
@@ -67,11 +70,13 @@ export function geoWorkloads(
           metadata: { ...template.metadata, namespace },
         };
         const count = isGeo(first, claim) ? Math.max(1, replicas) : 0;
-        return { name: template.metadata?.name ?? '', count };
+        return { name: template.metadata?.name ?? '', first, count };
       }),
     ];
     const others = claims.flatMap((claim) => (claim.count === 0 ? claim.name : []));
-    return { kind, name, count: claims.reduce((sum, { count }) => sum + count, 0), others };
+    const geo = claims.flatMap((claim) => (claim.count > 0 ? claim.first : []));
+    const total = claims.reduce((sum, { count }) => sum + count, 0);
+    return { kind, name, count: total, claims: geo, others };
   };
   return [
     ...view.list('StatefulSet', namespace).map((one) => describe('StatefulSet', one)),

@@ -10,9 +10,11 @@ import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
 import {
   chosenZones,
   deploymentsMounting,
+  hasYielded,
   primaryZoneOf,
   zonesWithVolume,
 } from '../../../objects/federation/claim-zones.ts';
+import { primaryOf } from '../../../objects/federation/primary-record.ts';
 import { templateClaims } from '../../../objects/federation/template-claims.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { creationOf, volumeReports } from '../../../objects/federation/volume-reports.ts';
@@ -87,6 +89,17 @@ function dataZones(view: ObjectView, records: Records, claim: Claim): readonly s
   return zones.length > 0 ? zones : pinned.toSorted().slice(0, 1);
 }
 
+/** The claim's primary zone, once no other zone to which it was pinned can still create a volume. */
+function settledPrimaryOf(view: ObjectView, records: Records, claim: Claim): string | undefined {
+  const zone = primaryZoneOf(view, records, claim);
+  if (zone === undefined) return undefined;
+  const primary = primaryOf(records, claim.metadata.namespace)!;
+  const isSettled = pinnedZones(view, records, claim).every(
+    (pinned) => pinned === ownZone(records) || hasYielded(records, pinned, claim.metadata, primary),
+  );
+  return isSettled ? zone : undefined;
+}
+
 /** The zones that a Deployment is pinned to by its claims; undefined if the Deployment mounts no claim. */
 export function pinOf(view: ObjectView, records: Records, deployment: Deployment): Pin | undefined {
   const names = templateClaims(deployment);
@@ -97,7 +110,7 @@ export function pinOf(view: ObjectView, records: Records, deployment: Deployment
     found.map((claim, at) => [names[at]!, claim === undefined ? '' : creationOf(claim)]),
   );
   const existing = found.filter((claim) => claim !== undefined);
-  const [primary] = existing.flatMap((claim) => primaryZoneOf(view, records, claim) ?? []);
+  const [primary] = existing.flatMap((claim) => settledPrimaryOf(view, records, claim) ?? []);
   if (primary !== undefined) return { claims, zones: [primary] };
   const chosen = existing.map((claim) => chosenZones(records, claim));
   if (chosen.some((zones) => zones.length > 0)) return { claims, zones: narrow(chosen) };

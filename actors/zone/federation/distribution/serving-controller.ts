@@ -78,7 +78,10 @@ function reportOf(
   if (claim === undefined || isEphemeral(claim) || !isSpread) return undefined;
   const primary = primaryOf(records, namespace);
   const report = { created: creationOf(claim), hasVolume: hasVolume(claim) };
-  if (replicatedClaim(primary, name) === undefined) return report;
+  if (replicatedClaim(primary, name) === undefined) {
+    const knownVolume = Object.values(primary?.claims ?? {})[0]?.id ?? '';
+    return report.hasVolume ? report : { ...report, knownVolume };
+  }
   return primary?.zone === ownZone(records)
     ? { ...report, isReplicated: true }
     : { ...report, hasVolume: false };

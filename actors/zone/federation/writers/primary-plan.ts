@@ -12,6 +12,7 @@ import {
   type ReplicatedClaim,
   type PrimaryRecord,
 } from '../../../objects/federation/charter.ts';
+import { hasYielded } from '../../../objects/federation/claim-zones.ts';
 import { isOfDeletedClaim } from '../../../objects/federation/deletion-records.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { isMirrorable } from '../../../objects/federation/mirrored-kinds.ts';
@@ -258,10 +259,11 @@ export function desiredPrimary(facts: PrimaryFacts, charter: Charter): PrimaryRe
     const { name } = set.metadata;
     // A listed StatefulSet stays listed, or the home zone would start it beside its pods here.
     if (known?.statefulSets.includes(name) === true) return true;
-    // An unreachable zone may have given it a volume that it has not reported.
     const runsIn = runningZone(records, 'StatefulSet', set) ?? self;
-    const isUnknown = zones.some((zone) => zone.name === runsIn && !zone.isReachable);
-    return !isUnknown && workloads.some((one) => one.kind === 'StatefulSet' && one.name === name);
+    const workload = workloads.find((one) => one.kind === 'StatefulSet' && one.name === name);
+    const isFree = (claim: string): boolean =>
+      hasYielded(records, runsIn, { namespace, name: claim }, { zone: self, claims });
+    return workload?.claims.some(isFree) === true;
   };
   const statefulSets = view
     .list('StatefulSet', namespace)
