@@ -32,6 +32,8 @@ export interface SpreadNamespace {
   readonly home: string;
   /** The charter version that named the home zone. Anything that an earlier home zone published is superseded. */
   readonly term: number;
+  /** The charter version that began this spread. Releases up to 0.4.0 neither set nor keep it. */
+  readonly since?: number | undefined;
   /** The zones that have the namespace, including the home zone. Absent means all zones. */
   readonly zones?: readonly string[];
   /** The zones that will leave once other zones run their replicas. */

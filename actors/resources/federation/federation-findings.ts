@@ -5,12 +5,13 @@ import type { ZoneObservation } from '../../../mesh/index.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { inactiveValues } from '../../kinds/skein/placement-confirmation.ts';
 import type { FederationProblem } from '../../node/health/examination.ts';
-import { charterOf } from '../../objects/federation/charter.ts';
+import { charterOf, spreadOf } from '../../objects/federation/charter.ts';
 import {
   protectionOf,
   takeoverText,
   unreplicatedClaims,
 } from '../../objects/federation/writer-status.ts';
+import { conflictOf, listed } from '../../zone/federation/mirroring/mirror-conflict.ts';
 import { compareCharters } from '../../zone/federation/charter/lineage.ts';
 import { primaryOf } from '../../objects/federation/primary-record.ts';
 import type { ObjectView } from '../../objects/objects.ts';
@@ -65,6 +66,25 @@ function replicationFindings(
     found.push({ ...about, check: 'takeover', severity: 'fault', sentence, remedy });
   }
   return found;
+}
+
+/** A rollback after a restore has a check of its own. */
+function heldObjectFindings(
+  records: Pick<StoreView, 'get'>,
+  namespace: string,
+): readonly FederationProblem[] {
+  const { among = [], home } = spreadOf(records, namespace) ?? {};
+  return among.flatMap((zone) => {
+    const { lacking, isRollback } = conflictOf(records, zone, namespace) ?? {};
+    if (lacking === undefined || isRollback === true) return [];
+    return {
+      check: 'zones',
+      severity: 'fault',
+      about: namespace,
+      sentence: `in namespace ${namespace}, ${zone} still has ${listed(lacking)}, which the home zone ${home} lacks without a record of a deletion`,
+      remedy: `create them again, or delete them with \`skein zones accept ${namespace}\` in ${zone}`,
+    };
+  });
 }
 
 /** A zone that was recovered without another, which had decided something meanwhile, never agrees with it again. */
@@ -124,6 +144,7 @@ export function federationFindings(
     ...outages,
     ...divergenceFindings(records, zones),
     ...inactive,
+    ...spread.flatMap((one) => heldObjectFindings(records, one)),
     ...spread.flatMap((one) => replicationFindings(view, records, one, wallMs)),
   ];
 }

@@ -76,4 +76,9 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     sequence: '1 files pg goal: move office; start-over undelete',
     found: '`volumes undelete` takes a lagging mirror for a new claim',
   },
+  {
+    sequence:
+      '1 files: off office 120; wait 15; erase files; unspread; wait 5; spread aws,office,paris; wait end+15; undelete files',
+    found: 'a zone that misses the end of a spread keeps the objects that were deleted before',
+  },
 ];

@@ -1,6 +1,7 @@
 // Decides what happens to a mirrored object that its home zone does not have. Pure.
 //
 //   the home zone has a record of its deletion, or a user accepts it   -->  removed here too
+//   it is of a spread that has ended, and has no data here             -->  removed here too
 //   the home zone never received it, or it is a claim in use           -->  created there again
 //   otherwise                                                          -->  kept, and reported
 //
@@ -24,7 +25,7 @@ import { primaryOf, replicatedClaim } from '../../../objects/federation/primary-
 import { templateClaims } from '../../../objects/federation/template-claims.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { isGeoVolume } from '../../../objects/storage/geo-volumes.ts';
+import { isGeoVolume, isStandby } from '../../../objects/storage/geo-volumes.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import type { Change } from './change-stream.ts';
 import { acceptedKey } from './mirror-conflict.ts';
@@ -39,6 +40,8 @@ export interface HomeEvidence {
 export interface MirrorFacts extends HomeEvidence {
   readonly view: ObjectView;
   readonly records: StoreView;
+  /** The spread has ended and begun again while this zone was away. Its end has discarded the deletion records. */
+  readonly hasMissedEnd?: boolean;
 }
 
 interface Mirror {
@@ -72,10 +75,22 @@ const hasExpired = ({ key, object }: Mirror): boolean =>
 const isInherited = ({ origin }: Mirror, home: string): boolean =>
   origin.home !== home || origin.revision === 0;
 
-function hasReplicatedData(view: ObjectView, { key, object }: Mirror): boolean {
-  if (key.kind !== 'PersistentVolumeClaim') return false;
+function volumeOf(
+  view: ObjectView,
+  { key, object }: Mirror,
+): Stored<'PersistentVolume'> | undefined {
+  if (key.kind !== 'PersistentVolumeClaim') return undefined;
   const { volumeName = '' } = (object as Stored<'PersistentVolumeClaim'>).spec ?? {};
-  return isGeoVolume(view.get('PersistentVolume', '', volumeName) ?? {});
+  return view.get('PersistentVolume', '', volumeName);
+}
+
+const hasReplicatedData = (view: ObjectView, mirror: Mirror): boolean =>
+  isGeoVolume(volumeOf(view, mirror) ?? {});
+
+/** Whether removing the object would delete a volume that is more than a standby. */
+function hasOwnData(view: ObjectView, mirror: Mirror): boolean {
+  const volume = volumeOf(view, mirror);
+  return mirror.key.kind === 'Namespace' || (volume !== undefined && !isStandby(volume));
 }
 
 /** The primary zone never drops the volume as a standby, so only a user can have deleted the claim there. */
@@ -89,6 +104,7 @@ function removalCause(facts: MirrorFacts, mirror: Mirror): RemovalCause | undefi
   if (isRecorded || isEnding(mirror.object)) return 'deleted';
   if (records.get(acceptedKey(namespaceOf(mirror.key))) !== undefined) return 'accepted';
   if (hasExpired(mirror)) return 'expired';
+  if (facts.hasMissedEnd === true && !hasOwnData(view, mirror)) return 'not-spread';
   if (deleted !== undefined) return undefined;
   const isDoubtful = hasReplicatedData(view, mirror) && !isDeletedInPrimary(facts, mirror);
   return isDoubtful ? undefined : 'unrecorded';

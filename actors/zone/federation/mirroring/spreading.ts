@@ -151,12 +151,20 @@ export function spreadIn(
   const { [namespace]: known, ...others } = charter.namespaces;
   if (spread.type === 'end') return { ...charter, namespaces: others };
   if (spread.type !== 'share') return charter;
-  const { home, term, writers }: SpreadNamespace = known ?? {
+  const { home, term, since, writers }: SpreadNamespace = known ?? {
     home: self,
     term: charter.version + 1,
+    since: charter.version + 1,
   };
   const zones = spread.zones === 'all' ? {} : { zones: spread.zones };
   const leaving = spread.leaving.length === 0 ? {} : { leaving: spread.leaving };
-  const shared = { home, term, ...zones, ...leaving, ...(writers && { writers }) };
+  const shared = {
+    home,
+    term,
+    ...(since && { since }),
+    ...zones,
+    ...leaving,
+    ...(writers && { writers }),
+  };
   return { ...charter, namespaces: { ...others, [namespace]: shared } };
 }

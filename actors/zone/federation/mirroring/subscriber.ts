@@ -93,6 +93,8 @@ export async function mirrorZone(
   const held = new Set<string>();
   /** The namespaces that the home zone would roll back. */
   const frozen = new Set<string>();
+  /** The namespaces whose list has another term than this zone's charter. */
+  const ofOtherTerm = new Set<string>();
   const adopting = new Set<string>();
   const timers = new Map<string, Timer>();
 
@@ -247,6 +249,8 @@ export async function mirrorZone(
     lists.delete(namespace);
     const spread = spreadOf(records, namespace);
     // The zone with the older charter will learn the newer one, and then a new list is sent.
+    if (spread?.term === term) ofOtherTerm.delete(namespace);
+    else ofOtherTerm.add(namespace);
     if (spread?.term !== term || !isSpreadTo(records, namespace, zone)) return;
     if (isAdopting) adopting.add(namespace);
     else adopting.delete(namespace);
@@ -282,9 +286,11 @@ export async function mirrorZone(
       await setSynced(namespace, 0, epoch);
     const withheld = mayRollBack ? new Map<string, Change>() : undefined;
     const missing = new Set(wanted);
+    const [knownTerm = 0] = known ?? [];
+    const hasMissedEnd = knownTerm > 0 && knownTerm < (spread.since ?? 0);
     const next: Arriving = {
       ...compared,
-      facts: factsOf(message),
+      facts: { ...factsOf(message), hasMissedEnd },
       lacking: new Set(compared.lacking),
       term,
       epoch,
@@ -333,7 +339,7 @@ export async function mirrorZone(
         if (why === undefined) list.refused.delete(change.key);
         else list.refused.set(change.key, why);
         if (list.missing.size === 0) await finish(namespace, list);
-      } else if (why !== undefined) {
+      } else if (why !== undefined && !ofOtherTerm.has(namespace)) {
         // Mark the namespace as out of sync, so that the next list recovers the missing changes.
         await setSynced(namespace, 0, epoch);
         askAgain(namespace, 0);

@@ -1,9 +1,10 @@
-// What the doctor says about zones that refuse this zone's links, or that have diverged from it.
+// What the doctor says about zones that refuse this zone's links, have diverged, or keep objects in doubt.
 
 import { doesNotMatch, match } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import { federationFindings } from '../../../../../actors/resources/federation/federation-findings.ts';
+import { conflictKey } from '../../../../../actors/zone/federation/mirroring/mirror-conflict.ts';
 import type { ZoneObservation } from '../../../../../mesh/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { testCharter } from '../../../objects/stored-values.ts';
@@ -11,17 +12,21 @@ import { testCharter } from '../../../objects/stored-values.ts';
 async function said(
   members: readonly string[],
   zones: readonly Partial<ZoneObservation>[],
+  records: Readonly<Record<string, object>> = {},
 ): Promise<string> {
   const store = createMemoryStore();
   const charter = testCharter({
     zones: Object.fromEntries(members.map((name) => [name, {}])),
-    namespaces: {},
+    namespaces: { shop: { home: 'aws', term: 1 } },
   });
   await store.transact({
     compare: [],
     success: [
       { type: 'put', key: charterKey, value: JSON.stringify(charter) },
       { type: 'put', key: ownZoneKey, value: 'office' },
+      ...Object.entries(records).map(
+        ([key, value]) => ({ type: 'put', key, value: JSON.stringify(value) }) as const,
+      ),
     ],
   });
   const unreceived = {
@@ -76,5 +81,15 @@ describe('a zone that was recovered without this one', () => {
   it("has diverged only if it lacks a version of this zone's charter", async () => {
     match(await saidAfter(version - 1), /this zone and aws have diverged.*skein zones join/);
     doesNotMatch(await saidAfter(version), /diverged/);
+  });
+});
+
+describe('a zone that keeps an object which the home zone lacks', () => {
+  it('is a fault, with the command that deletes the object', async () => {
+    const lacking = { names: ['PersistentVolumeClaim data'], count: 1 };
+    const findings = await said(['aws', 'office'], [], {
+      [conflictKey('office', 'shop')]: { lacking },
+    });
+    match(findings, /office still has PersistentVolumeClaim data.*skein zones accept shop/);
   });
 });

@@ -47,6 +47,7 @@ interface Situation {
   /** The zone from which the mirror came. */
   readonly origin?: string;
   readonly objects?: readonly TestObject[];
+  readonly hasMissedEnd?: boolean;
 }
 
 /** The home zone is a. */
@@ -72,6 +73,7 @@ function outcomeOf(situation: Situation): string {
     records: recordsIn(situation),
     home: 'a',
     deleted,
+    hasMissedEnd: situation.hasMissedEnd ?? false,
   };
   const { removals, restored, held } = planMissing(facts, [AT], false);
   return [
@@ -85,6 +87,11 @@ describe('a claim that the home zone lacks', () => {
   it('is removed if the deletion of this very claim is recorded', () => {
     deepEqual(outcomeOf({ deleted: ['first'] }), 'deleted');
     deepEqual(outcomeOf({ deleted: ['other'], objects: [VOLUME] }), 'held');
+  });
+
+  it('is removed if its spread has ended meanwhile, unless it has data here', () => {
+    deepEqual(outcomeOf({ deleted: [], hasMissedEnd: true, objects: [] }), 'not-spread');
+    deepEqual(outcomeOf({ deleted: [], hasMissedEnd: true, objects: [VOLUME] }), 'held');
   });
 
   it('is created there again if that zone never had it', () => {
