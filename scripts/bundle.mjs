@@ -192,7 +192,7 @@ const frequentCommandsOnly = {
   name: 'frequent-commands-only',
   setup: ({ initialOptions, onResolve, onEnd }) => {
     initialOptions.logOverride = { 'ignored-bare-import': 'silent' };
-    const path = join(root, 'dist', 'cli', 'shell', 'frequent-commands.js');
+    const path = join(root, 'dist', 'cli', 'frequent-commands.js');
     onResolve({ filter: /\/command-table\.js$/ }, () => ({ path }));
     onResolve({ filter: /^\./ }, ({ kind }) =>
       kind === 'dynamic-import' ? { external: true } : undefined,
@@ -237,7 +237,7 @@ const buildParts = (name, parts, plugins = []) =>
 
 /** @returns {Promise<string>} the module that runs the program */
 async function formatLauncher() {
-  const { commands } = await import('../dist/cli/shell/frequent-commands.js');
+  const { commands } = await import('../dist/cli/frequent-commands.js');
   const names = commands.flatMap(({ name, aliases = [] }) => [name, ...aliases]);
   const words = ['--version', ...new Set(names.map((name) => name.split(' ')[0]))];
   return `#!/usr/bin/env node\nimport { launch } from './scripts.js';\nlaunch(${JSON.stringify(words)});\n`;

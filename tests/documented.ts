@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { parseArguments } from '../cli/shell/arguments.ts';
 import type { Command } from '../cli/shell/command.ts';
-import { commands } from '../cli/shell/command-table.ts';
+import { commands } from '../cli/command-table.ts';
 
 export interface CommandLine {
   /** The file and the line's text, as `FILE: TEXT`. */

@@ -69,15 +69,15 @@ describe('the source', () => {
       'cli/client/https-transport.ts',
       'cli/compose/read/files.ts',
       'cli/dashboard/application/save-yaml.ts',
-      'cli/streams/pod-command.ts',
+      'cli/client/streams/pod-command.ts',
       'runtime/http-errors.ts',
       // Kubernetes prescribes these messages of statuses, Events and API errors, and gives their details no field.
       'actors/zone/health/symptoms/',
       'cli/client/client.ts',
       'cli/compose/deploy/host-access.ts',
       'cli/dashboard/events.ts',
-      'cli/federation/zone-choice.ts',
-      'cli/users/access-resources.ts',
+      'cli/client/zones/zone-choice.ts',
+      'cli/access/access-resources.ts',
       // A stored condition has no field for the detail, so the file that writes its message also reads it.
       'actors/objects/federation/run-once-zones.ts',
       'actors/zone/duties/sync-failure.ts',

@@ -1,7 +1,7 @@
 // Loopback ports for tests that listen on a fixed port, stop, and need that port to be free again.
 
 import { createServer } from 'node:net';
-import { freePorts } from '../cli/demo/ports.ts';
+import { freePorts } from '../cli/machines/demo/ports.ts';
 
 /** Below the ephemeral port range (from 32,768 on Linux), so that no outgoing connection takes a port meanwhile. */
 const RANGE = { first: 20_000, last: 32_000 } as const;

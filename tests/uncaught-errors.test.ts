@@ -11,7 +11,7 @@ const urlOf = (module: string): string => new URL(module, import.meta.url).href;
 const PEER = `
   const why = process.argv[2];
   if (why === 'real') {
-    const { superviseProcess } = await import('${urlOf('../cli/host/peer-host.js')}');
+    const { superviseProcess } = await import('${urlOf('../cli/machines/host/peer-host.js')}');
     const { createStreamLogger, createSystemClock } = await import('${urlOf('../runtime/index.js')}');
     const log = createStreamLogger({ stream: process.stderr, clock: createSystemClock() });
     await superviseProcess({ dataDirectory: import.meta.dirname, log });

@@ -2,7 +2,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import { withInt64Bounds } from '../../runtime/index.ts';
-import type { PeerAccess } from '../kubeconfig/kubeconfig-file.ts';
+import type { PeerAccess } from './kubeconfig/kubeconfig-file.ts';
 
 /**
  * A machine that does not respond in this time is unreachable. A peer that does not complete the handshake is skipped.

@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { Clock, Timer } from '../../runtime/index.ts';
 import { CommandFailure, EXIT, unreachablePeer } from '../shell/failure.ts';
-import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+import type { PeerAccess } from './kubeconfig/kubeconfig.ts';
 import { ConnectionFailure, RESPONSE_TIMEOUT_MS, type Request } from './api-transport.ts';
 import { delay, SYSTEM_PORTS, type CommandPorts } from './command-ports.ts';
 

@@ -3,8 +3,8 @@
 import type { IncomingMessage } from 'node:http';
 import { Agent, request as httpsRequest } from 'node:https';
 import { trusting } from '../../runtime/index.ts';
-import { checkFolderServer } from '../kubeconfig/folder-kubeconfig.ts';
-import type { PeerAccess } from '../kubeconfig/kubeconfig-file.ts';
+import { checkFolderServer } from './kubeconfig/folder-kubeconfig.ts';
+import type { PeerAccess } from './kubeconfig/kubeconfig-file.ts';
 import {
   CONNECT_TIMEOUT_MS,
   ConnectionFailure,

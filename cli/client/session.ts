@@ -4,7 +4,7 @@ import { peerServers } from './peer-servers.ts';
 import type { IncomingMessage } from 'node:http';
 import type { Arguments } from '../shell/flags.ts';
 import { createClient, type Client, type ClientOptions } from './client.ts';
-import { withCredentials } from '../kubeconfig/credential-program.ts';
+import { withCredentials } from './kubeconfig/credential-program.ts';
 import {
   asFailure,
   CommandFailure,
@@ -19,10 +19,10 @@ import {
   loadKubeconfig,
   precedenceNote,
   type PeerAccess,
-} from '../kubeconfig/kubeconfig.ts';
+} from './kubeconfig/kubeconfig.ts';
 import { discoverResources, type Resources } from './resources.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import type { ZoneMode } from '../federation/command-zones.ts';
+import type { ZoneMode } from './zones/command-zones.ts';
 import {
   accessTo,
   ALL_ZONES,
@@ -31,13 +31,13 @@ import {
   serverNameOf,
   silence,
   zoneOfServerName,
-} from '../federation/zone-choice.ts';
+} from './zones/zone-choice.ts';
 import {
   firstReachable,
   spreadWritesOnly,
   whyUnreachable,
   zoneContexts,
-} from '../federation/zone-failover.ts';
+} from './zones/zone-failover.ts';
 
 export interface Session {
   readonly client: Client;

@@ -1,6 +1,6 @@
 // The flags that select a Compose project, and the command lines of `docker compose`.
 
-import { CREDENTIAL_VARIABLE } from '../kubeconfig/credential-variable.ts';
+import { CREDENTIAL_VARIABLE } from '../client/kubeconfig/credential-variable.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import { flagsOf } from '../shell/arguments.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';

@@ -1,6 +1,6 @@
 // The dashboard's actions on a workload: the API request, the permission that it needs, and the equivalent command.
 
-import { REVISION } from '../rollout/revision.ts';
+import { REVISION } from '../workloads/rollout/revision.ts';
 import { targetText } from './findings.ts';
 import { apiPath } from './route.ts';
 import type { Workload } from './workloads.ts';

@@ -2,7 +2,7 @@
 
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { BuildBackend } from './build-command.ts';
+import type { BuildBackend } from '../compose/build/build-command.ts';
 import { blobOf, unpackArchive, type ArchivedBlob, type SavedImage } from './image-archive.ts';
 
 export interface ExportedImage {

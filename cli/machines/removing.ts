@@ -2,7 +2,7 @@
 
 import { assertAdministrator } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
-import { drainCommand } from '../commands/drain.ts';
+import { drainCommand } from './commands/drain.ts';
 import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
 import { confirm } from '../shell/confirmation.ts';

@@ -1,7 +1,7 @@
 // The member through which new machines join a zone: reached through the API, or over SSH.
 
 import type { Client } from '../client/client.ts';
-import { PEERS_PATH, type PeerObject } from '../commands/peers.ts';
+import { PEERS_PATH, type PeerObject } from '../health/commands/peers.ts';
 import { OWN_SKEIN } from './inspection.ts';
 import { quote, type Remote } from './ssh.ts';
 

@@ -1,7 +1,7 @@
 // Upgrades a zone from machine to machine over SSH, for peers of releases that cannot upgrade themselves.
 
 import type { Client } from '../client/client.ts';
-import type { PeerObject } from '../commands/peers.ts';
+import type { PeerObject } from '../health/commands/peers.ts';
 import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { removeUpload, sendRelease } from './inspection.ts';

@@ -3,7 +3,7 @@
 import type { CheckResult, RolloutObject } from '../../actors/index.ts';
 import { assertAdministrator } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
-import { DIAGNOSIS_PATH } from '../commands/doctor.ts';
+import { DIAGNOSIS_PATH } from '../health/commands/doctor.ts';
 import {
   ROLLOUT_PATH,
   ROLLOUTS_PATH,
@@ -11,7 +11,7 @@ import {
   UPGRADES_PATH,
   upgradeText,
   type Upgrade,
-} from '../commands/upgrade.ts';
+} from './commands/upgrade.ts';
 import type { Invocation } from '../shell/command.ts';
 import { CommandFailure, isNotFound, refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';

@@ -1,6 +1,6 @@
 // Escapes control characters in all text that a command prints, because much of it comes from other users' objects.
 
-import { isTerminal } from '../logs/shown-text.ts';
+import { isTerminal } from './shown-text.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { visible } from './table.ts';
 

@@ -1,7 +1,7 @@
 // Formats the diagnoser's findings for a terminal.
 
 import type { FindingObject } from '../../actors/index.ts';
-import { ZONE_ANNOTATION } from '../federation/zone-choice.ts';
+import { ZONE_ANNOTATION } from '../client/zones/zone-choice.ts';
 import { agoText } from '../shell/durations.ts';
 import { visible } from './table.ts';
 

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { refused, wrongUsage } from '../shell/failure.ts';
-import { evaluatePath, fillTemplate, valueText } from '../json-path/evaluation.ts';
-import { parseLoosePath, parseTemplate, TemplateError, type Path } from '../json-path/template.ts';
+import { evaluatePath, fillTemplate, valueText } from './json-path/evaluation.ts';
+import { parseLoosePath, parseTemplate, TemplateError, type Path } from './json-path/template.ts';
 import { documentOf, formatObjects, type Found } from './object-output.ts';
 import { createRowPrinter } from './table.ts';
 

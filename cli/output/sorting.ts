@@ -1,8 +1,8 @@
 // Sorts objects for --sort-by by a field's numbers, quantities or texts. Objects without the field come first.
 
 import { refused } from '../shell/failure.ts';
-import { evaluatePath } from '../json-path/evaluation.ts';
-import { parseLoosePath, type Path } from '../json-path/template.ts';
+import { evaluatePath } from './json-path/evaluation.ts';
+import { parseLoosePath, type Path } from './json-path/template.ts';
 import { amountOf } from './amounts.ts';
 import { readingPath } from './object-printer.ts';
 

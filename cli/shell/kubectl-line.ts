@@ -1,6 +1,6 @@
 // For kubectl commands that `skein` does not have: prints the kubectl command line for the same cluster.
 
-import { chooseKubeconfig, folderKubeconfig, serverOf } from '../kubeconfig/kubeconfig.ts';
+import { chooseKubeconfig, folderKubeconfig, serverOf } from '../client/kubeconfig/kubeconfig.ts';
 import type { Terminal } from './terminal.ts';
 
 /** All commands of kubectl 1.36 that `skein` does not have. */

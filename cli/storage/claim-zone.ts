@@ -3,7 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isAllowed } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
-import { knownZones, ownZoneOf } from '../federation/zone-choice.ts';
+import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
 import type { Invocation } from '../shell/command.ts';
 import { refused } from '../shell/failure.ts';
 import { POLL_INTERVAL_MS } from './claim-holder.ts';

@@ -3,7 +3,7 @@
 import type { DeletedVolume, DeletedVolumeList } from '../../actors/index.ts';
 import { groupBy } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
-import { knownZones, ownZoneOf } from '../federation/zone-choice.ts';
+import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
 import type { Invocation } from '../shell/command.ts';
 import { agoText } from '../shell/durations.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';

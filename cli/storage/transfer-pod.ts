@@ -8,8 +8,8 @@ import type { Pod, PodSpec, ResourceRequirements } from 'kubernetes-types/core/v
 import type { Client } from '../client/client.ts';
 import type { ApiObject } from '../client/watch.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';
-import { runExec, type ExecStreams } from '../streams/exec-socket.ts';
-import { pathTo } from '../streams/joined-terminal.ts';
+import { runExec, type ExecStreams } from '../client/streams/exec-socket.ts';
+import { pathTo } from '../client/streams/joined-terminal.ts';
 import { podsWith, POLL_INTERVAL_MS } from './claim-holder.ts';
 import { podProblem } from './claim-pods.ts';
 

@@ -9,8 +9,8 @@ import type { DeletedVolume, VolumeUndeletion } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { delay, portsOf } from '../client/command-ports.ts';
 import type { ApiObject } from '../client/watch.ts';
-import { spreadCommand } from '../commands/spread.ts';
-import { findOriginal } from '../federation/original-object.ts';
+import { spreadCommand } from '../zones/commands/spread.ts';
+import { findOriginal } from '../client/zones/original-object.ts';
 import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
 import {

@@ -6,7 +6,7 @@ import {
   ENGINE_PACKAGE,
   PROXY_PACKAGE,
   VOLUME_PACKAGES,
-} from '../../cli/service/needed-packages.ts';
+} from '../../cli/machines/service/needed-packages.ts';
 import { cachedDirectory } from './cached-directory.ts';
 import { shell } from './shell.ts';
 

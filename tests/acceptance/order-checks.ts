@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Move } from '../../cli/commands/move.ts';
+import type { Move } from '../../cli/zones/commands/move.ts';
 import { createService } from '../containerd/service-process.ts';
 import { eventually } from '../until.ts';
 import { USE_LAPTOP_RESOLVER, type Site } from './site.ts';

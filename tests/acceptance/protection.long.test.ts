@@ -1,7 +1,7 @@
 // A shop with data gets the goal `zone` in zones of 3, 1 and 1 machines, and then meets each kind of loss.
 
 import assert from 'node:assert/strict';
-import type { Move } from '../../cli/commands/move.ts';
+import type { Move } from '../../cli/zones/commands/move.ts';
 import { eventually } from '../until.ts';
 import { OUTAGE_LIMIT_MS } from './failover-tutorial.ts';
 import { checkLoss, missingOrders, moveStatus, startCustomer } from './order-checks.ts';

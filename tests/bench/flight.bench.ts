@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as delay } from 'node:timers/promises';
-import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
+import { PEER_NAMES } from '../../cli/machines/demo/demo-cluster.ts';
 import {
   createNamespace,
   EXAMPLE,

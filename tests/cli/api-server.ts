@@ -8,7 +8,7 @@ import { startHttpsServer } from '../../actors/api/http/https-server.ts';
 import type { ExtraResources } from '../../actors/api/extra-resources.ts';
 import type { PodStreams } from '../../actors/objects/containers/pod-streams.ts';
 import type { LeafSource } from '../../actors/promql/leaf.ts';
-import { kubeconfigText } from '../../cli/kubeconfig/kubeconfig-text.ts';
+import { kubeconfigText } from '../../cli/client/kubeconfig/kubeconfig-text.ts';
 import { runProgram } from '../../cli/program.ts';
 import type { Terminal } from '../../cli/shell/terminal.ts';
 import { createSystemClock } from '../../runtime/index.ts';

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import type { JsonObject } from '../../actors/api/request/json-object.ts';
 import { NEWEST_LEVEL, raiseLevel } from '../../consensus/index.ts';
 import { GEESE } from '../actors/kinds/custom/sample-definitions.ts';
-import { applyManifest } from '../../cli/apply/apply-manifest.ts';
-import { takenOver } from '../../cli/apply/takeover.ts';
+import { applyManifest } from '../../cli/objects/apply/apply-manifest.ts';
+import { takenOver } from '../../cli/objects/apply/takeover.ts';
 import { refused } from '../../cli/shell/failure.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
 

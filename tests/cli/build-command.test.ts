@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import type { ComposeBuild } from '../../cli/compose/project.ts';
-import { BUILD_KEYS } from '../../cli/images/builder.ts';
-import { buildCommand } from '../../cli/images/build-command.ts';
-import type { BuildBackend, BuildCommand } from '../../cli/images/build-command.ts';
+import { BUILD_KEYS } from '../../cli/compose/build/builder.ts';
+import { buildCommand } from '../../cli/compose/build/build-command.ts';
+import type { BuildBackend, BuildCommand } from '../../cli/compose/build/build-command.ts';
 
 const secrets = {
   key: { name: 'key', file: '/src/key.pem' },

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { commandGroups } from '../../cli/shell/command-table.ts';
+import { commandGroups } from '../../cli/command-table.ts';
 import { peerFlags, type Command } from '../../cli/shell/command.ts';
 import type { FlagDefinition, FlagDefinitions } from '../../cli/shell/flags.ts';
 

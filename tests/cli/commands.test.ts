@@ -5,8 +5,8 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { runAs, startApiServer, type ApiServer } from './api-server.ts';
-import { kubeconfigText } from '../../cli/kubeconfig/kubeconfig-text.ts';
-import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
+import { kubeconfigText } from '../../cli/client/kubeconfig/kubeconfig-text.ts';
+import { readKubeconfig } from '../../cli/client/kubeconfig/kubeconfig.ts';
 import { deployment, pod } from '../actors/api/api-fixture.ts';
 
 const text = (...objects: readonly unknown[]): string =>

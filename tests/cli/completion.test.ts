@@ -5,7 +5,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { stringify, parse } from 'yaml';
-import { bashReplies, splitLine } from '../../cli/completion/shell-line.ts';
+import { bashReplies, splitLine } from '../../cli/shell/completion/shell-line.ts';
 import { pod } from '../actors/api/api-fixture.ts';
 import { shellsOrSkip } from '../clients/clients.ts';
 import { run } from '../e2e/cluster.ts';

@@ -1,7 +1,11 @@
 // `skein doctor` against an API server whose diagnosis the test supplies: its output, exit codes and values.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import { diagnosisText, type Diagnosis, type ShownResult } from '../../cli/commands/doctor.ts';
+import {
+  diagnosisText,
+  type Diagnosis,
+  type ShownResult,
+} from '../../cli/health/commands/doctor.ts';
 import { ok } from '../../runtime/index.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
 

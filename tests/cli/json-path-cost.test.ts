@@ -1,8 +1,8 @@
 // A JSONPath that repeats values exponentially is refused, and one that visits a large object is not.
 
 import assert from 'node:assert/strict';
-import { evaluatePath } from '../../cli/json-path/evaluation.ts';
-import { parsePath, TemplateError } from '../../cli/json-path/template.ts';
+import { evaluatePath } from '../../cli/output/json-path/evaluation.ts';
+import { parsePath, TemplateError } from '../../cli/output/json-path/template.ts';
 
 describe('the cost of a JSONPath', () => {
   it('is limited for repeated recursive descents and unions', () => {

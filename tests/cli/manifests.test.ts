@@ -1,7 +1,7 @@
 // Manifest files as users have them: joined, with empty fields, or pasted from a web page.
 
 import assert from 'node:assert/strict';
-import { parseManifests } from '../../cli/apply/manifests.ts';
+import { parseManifests } from '../../cli/objects/apply/manifests.ts';
 
 const HEAD = 'apiVersion: v1\nkind: ConfigMap\n';
 const named = (name: string): string => `${HEAD}metadata:\n  name: ${name}\n`;

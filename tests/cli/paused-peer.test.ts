@@ -6,7 +6,7 @@ import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createClient } from '../../cli/client/client.ts';
 import { watchOnce } from '../../cli/client/watch.ts';
-import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
+import { readKubeconfig } from '../../cli/client/kubeconfig/kubeconfig.ts';
 import { startApiServer } from './api-server.ts';
 
 const PROBE_INTERVAL_MS = 200;

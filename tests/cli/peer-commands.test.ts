@@ -9,8 +9,8 @@ import type {
   LogOptions,
   PodStreams,
 } from '../../actors/objects/containers/pod-streams.ts';
-import { peersTable, type PeerObject } from '../../cli/commands/peers.ts';
-import { statusText, type PeerStatus } from '../../cli/commands/status.ts';
+import { peersTable, type PeerObject } from '../../cli/health/commands/peers.ts';
+import { statusText, type PeerStatus } from '../../cli/health/commands/status.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import { pod } from '../actors/api/api-fixture.ts';
 import { runAs, startApiServer, type ApiServer } from './api-server.ts';

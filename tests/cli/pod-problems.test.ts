@@ -1,7 +1,7 @@
 // What `npm start` says about pods that do not become ready.
 
 import assert from 'node:assert/strict';
-import { podProblems } from '../../cli/demo/pod-problems.ts';
+import { podProblems } from '../../cli/machines/demo/pod-problems.ts';
 
 describe("the problems of the demo's pods", () => {
   it('are the last exit of a container, or else its warnings, each once', () => {

@@ -1,7 +1,7 @@
 // `skein rollout` for DaemonSets and StatefulSets: status, history and undo.
 
 import assert from 'node:assert/strict';
-import { rolloutProgress, type RolledKind } from '../../cli/rollout/rollout-progress.ts';
+import { rolloutProgress, type RolledKind } from '../../cli/workloads/rollout/rollout-progress.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
 
 const labels = { app: 'agent' };

@@ -4,7 +4,10 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ENVIRONMENT_FILE, saveProxyVariables } from '../../cli/service/service-environment.ts';
+import {
+  ENVIRONMENT_FILE,
+  saveProxyVariables,
+} from '../../cli/machines/service/service-environment.ts';
 
 describe("the service's environment file", () => {
   it('gets the proxy variables that are set, keeps its other lines, and is private', () => {

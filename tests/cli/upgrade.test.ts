@@ -1,7 +1,7 @@
 // What `skein upgrade` prints.
 
 import assert from 'node:assert/strict';
-import { upgradeText, type Upgrade } from '../../cli/commands/upgrade.ts';
+import { upgradeText, type Upgrade } from '../../cli/machines/commands/upgrade.ts';
 
 const status: Upgrade['status'] = {
   level: 1,

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
-import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
+import { PEER_NAMES } from '../../cli/machines/demo/demo-cluster.ts';
 import type { PeerName } from '../e2e/cluster.ts';
 import { takePart, type Term } from './lease-elector.ts';
 import { configAt, useSharedCluster } from './shared-cluster.ts';

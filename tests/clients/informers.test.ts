@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { CoreV1Api, ListWatch, Watch } from '@kubernetes/client-node';
 import type { KubeConfig, V1ConfigMap } from '@kubernetes/client-node';
-import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
+import { PEER_NAMES } from '../../cli/machines/demo/demo-cluster.ts';
 import { leaderOf, type PeerName } from '../e2e/cluster.ts';
 import { configAt, useSharedCluster } from './shared-cluster.ts';
 

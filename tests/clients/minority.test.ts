@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict';
 import { CoreV1Api, type ApiException } from '@kubernetes/client-node';
-import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
+import { PEER_NAMES } from '../../cli/machines/demo/demo-cluster.ts';
 import { run, type Ran } from '../e2e/cluster.ts';
 import { clientsOrSkip, type ClientRelease } from './clients.ts';
 import { accessWords, configAt, useSharedCluster } from './shared-cluster.ts';

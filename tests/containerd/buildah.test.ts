@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { findBuilder } from '../../cli/images/builder.ts';
+import { findBuilder } from '../../cli/compose/build/builder.ts';
 import type { Terminal } from '../../cli/shell/terminal.ts';
 import { missingPackages } from '../debian-packages.ts';
 import { skipBecause } from '../skip-because.ts';

@@ -5,7 +5,11 @@ import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } fro
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import type { ComposeBuild } from '../../cli/compose/project.ts';
-import { findBuilder, type BuildRequest, type BuiltImage } from '../../cli/images/builder.ts';
+import {
+  findBuilder,
+  type BuildRequest,
+  type BuiltImage,
+} from '../../cli/compose/build/builder.ts';
 import { blobOf } from '../../cli/images/image-archive.ts';
 import type { Terminal } from '../../cli/shell/terminal.ts';
 

@@ -1,8 +1,8 @@
 // The three-peer demo cluster with real processes, which are killed, stopped and restarted.
 
 import assert from 'node:assert/strict';
-import { responsesOf, frontendOf } from '../../cli/demo/service-check.ts';
-import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
+import { responsesOf, frontendOf } from '../../cli/machines/demo/service-check.ts';
+import { PEER_NAMES } from '../../cli/machines/demo/demo-cluster.ts';
 import { CommandFailure } from '../../cli/shell/failure.ts';
 import type { ApiList } from '../../cli/client/watch.ts';
 import type { Cluster, PeerName } from './cluster.ts';

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { setTimeout as delay } from 'node:timers/promises';
-import { clientOf } from '../../cli/demo/demo-cluster.ts';
-import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
+import { clientOf } from '../../cli/machines/demo/demo-cluster.ts';
+import { readKubeconfig } from '../../cli/client/kubeconfig/kubeconfig.ts';
 import { mapConcurrently } from '../../runtime/index.ts';
 import { fieldOf } from '../bench/peers/family-cost.ts';
 import { inLoopbackZone } from '../bench/peers/loopback-zone.ts';

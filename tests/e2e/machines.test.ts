@@ -9,7 +9,7 @@ import { PassThrough } from 'node:stream';
 import { KubeConfig, PortForward } from '@kubernetes/client-node';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { ApiObject } from '../../cli/client/watch.ts';
-import { ask } from '../../cli/demo/service-check.ts';
+import { ask } from '../../cli/machines/demo/service-check.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { killSandbox } from '../containerd/sandbox-loss.ts';
 import { isReady, nodeOf, untilPods } from './cluster.ts';

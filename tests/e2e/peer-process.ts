@@ -1,6 +1,10 @@
 // Starts a real peer as a child process, whose uncaught errors fail the test.
 
-import { startChild, type ChildOptions, type ChildPeer } from '../../cli/demo/child-peer.ts';
+import {
+  startChild,
+  type ChildOptions,
+  type ChildPeer,
+} from '../../cli/machines/demo/child-peer.ts';
 import { watchLog } from '../uncaught-errors.ts';
 
 export function startPeerProcess(options: ChildOptions): ChildPeer {

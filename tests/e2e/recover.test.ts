@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { PeerStatus } from '../../cli/commands/status.ts';
-import type { ChildPeer, Ready } from '../../cli/demo/child-peer.ts';
+import type { PeerStatus } from '../../cli/health/commands/status.ts';
+import type { ChildPeer, Ready } from '../../cli/machines/demo/child-peer.ts';
 import { startPeerProcess } from './peer-process.ts';
 import { somePorts } from '../some-ports.ts';
 import { skein, temporaryDirectory, type Ran } from './cluster.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { chmodSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo, type Server } from 'node:net';
 import { join } from 'node:path';
-import type { ChildPeer, Ready } from '../../cli/demo/child-peer.ts';
+import type { ChildPeer, Ready } from '../../cli/machines/demo/child-peer.ts';
 import { startPeerProcess } from './peer-process.ts';
 import { somePorts } from '../some-ports.ts';
 import { run, skein, temporaryDirectory, type Ran } from './cluster.ts';

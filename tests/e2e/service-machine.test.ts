@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { getPriority } from 'node:os';
-import { UNIT_FILE } from '../../cli/service/systemd.ts';
+import { UNIT_FILE } from '../../cli/machines/service/systemd.ts';
 import { skipBecause } from '../skip-because.ts';
 import { run } from './cluster.ts';
 import { startSkein } from './spoken-program.ts';

@@ -9,7 +9,7 @@ describe('skein install', function () {
   this.timeout(20 * 60_000);
 
   it('says what to do where there is no systemd', async function () {
-    const { hasSystemd } = await import('../../cli/service/systemd.ts');
+    const { hasSystemd } = await import('../../cli/machines/service/systemd.ts');
     skipBecause(this, 'machine without systemd', hasSystemd() ? 'systemd runs' : undefined);
     const { code, err } = await skein(['install']);
     assert.equal(code, 1);

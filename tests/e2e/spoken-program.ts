@@ -3,7 +3,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { PEER_NAMES } from '../../cli/demo/demo-cluster.ts';
+import { PEER_NAMES } from '../../cli/machines/demo/demo-cluster.ts';
 import { PROGRAM } from '../program.ts';
 import { checkLogText } from '../uncaught-errors.ts';
 

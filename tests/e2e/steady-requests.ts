@@ -1,7 +1,7 @@
 // Requests one after the other at each of some addresses, until told to stop: to see whether a Service ever fails.
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { ask } from '../../cli/demo/service-check.ts';
+import { ask } from '../../cli/machines/demo/service-check.ts';
 import { HANG_MS } from '../timeouts.ts';
 
 /** Between an answer and the next request. */

@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import type { Browser, Page, Route } from 'playwright-core';
 import { WebSocket } from 'ws';
 import { createRequest } from '../../actors/zone/pki/x509-authority.ts';
-import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
-import { askOnce } from '../../cli/users/sign-in-link.ts';
+import { readKubeconfig } from '../../cli/client/kubeconfig/kubeconfig.ts';
+import { askOnce } from '../../cli/access/sign-in-link.ts';
 import { startProvider, type TestProvider } from '../actors/api/users/oidc/test-provider.ts';
 import {
   assertAccessible,

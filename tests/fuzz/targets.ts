@@ -22,8 +22,8 @@ import {
 import { createHeaderReader, createHeaderWriter } from '../../actors/objects/spdy/spdy-headers.ts';
 import { QueryError } from '../../actors/promql/query-error.ts';
 import { parseQuery } from '../../actors/promql/syntax/parser.ts';
-import { fillTemplate } from '../../cli/json-path/evaluation.ts';
-import { parseTemplate, TemplateError } from '../../cli/json-path/template.ts';
+import { fillTemplate } from '../../cli/output/json-path/evaluation.ts';
+import { parseTemplate, TemplateError } from '../../cli/output/json-path/template.ts';
 import { readYaml, SkeinError } from '../../runtime/index.ts';
 import { deploymentManifest } from '../actors/kinds/plain-manifests.ts';
 import { withoutPauses } from '../actors/node/metrics/store-fixture.ts';

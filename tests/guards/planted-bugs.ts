@@ -171,7 +171,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   ],
   "a Compose project's volume is deleted": [
     ['cli/compose/deploy/plan', '&& !deletesVolumes', '&& false', 'cli/compose/deploy'],
-    ['cli/commands/deploy', 'keepsVolumes && isClaim(object)', 'false', 'cli/compose/deploy'],
+    ['cli/compose/commands/deploy', 'keepsVolumes && isClaim(object)', 'false', 'cli/compose/deploy'],
   ],
   'a folder is copied into a volume': [
     ['cli/storage/archive-sources', 'writer !== undefined', 'false', 'cli/storage/volume-transfer'],
@@ -275,7 +275,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/peer/light-peers/peer-role', 'if (left)', 'if (true)', 'actors/peer/light-peers/peer-role'],
   ],
   'writes that a survivor lacks are discarded': [
-    ['cli/commands/recover', "args.isSet('yes') !== true", 'false', 'cli/recover'],
+    ['cli/machines/commands/recover', "args.isSet('yes') !== true", 'false', 'cli/recover'],
   ],
   "a pull bypasses containerd's `_default` server": [
     ['actors/node/containers/cri/engine-registries', "toml === undefined || basename(used) !== '_default'", 'toml === undefined', 'actors/node/containers/engine-registries'],

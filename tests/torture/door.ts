@@ -1,9 +1,9 @@
 // The torture clients' interface to one peer's API: it stores texts, and classifies the outcome of each request.
 
 import { createClient, type Client } from '../../cli/client/client.ts';
-import { STATUS_PATH, type PeerStatus } from '../../cli/commands/status.ts';
+import { STATUS_PATH, type PeerStatus } from '../../cli/health/commands/status.ts';
 import { CommandFailure } from '../../cli/shell/failure.ts';
-import type { PeerAccess } from '../../cli/kubeconfig/kubeconfig.ts';
+import type { PeerAccess } from '../../cli/client/kubeconfig/kubeconfig.ts';
 import type { ApiList, ApiObject } from '../../cli/client/watch.ts';
 import { HANG_MS } from '../timeouts.ts';
 

@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { podWorkDirectory } from '../../actors/peer/host/host-machine.ts';
-import { readKubeconfig } from '../../cli/kubeconfig/kubeconfig.ts';
+import { readKubeconfig } from '../../cli/client/kubeconfig/kubeconfig.ts';
 import { somePorts } from '../some-ports.ts';
 import { createDoor, type Door } from './door.ts';
 import { layNetwork, type Network } from './network.ts';

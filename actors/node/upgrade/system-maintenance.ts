@@ -1,4 +1,4 @@
-// Adapter: maintenance of a machine on which the peer is a systemd service. cli/service/supervised-upgrade.ts does the rest.
+// Adapter: maintenance of a machine on which the peer is a systemd service. cli/machines/service/supervised-upgrade.ts does the rest.
 
 import { createHash } from 'node:crypto';
 import { createReadStream, createWriteStream, readFileSync } from 'node:fs';

@@ -8,7 +8,7 @@ import type {
   Pod,
   PodSpec,
 } from 'kubernetes-types/core/v1.d.ts';
-import { ZONE_ANNOTATION } from '../../federation/zone-choice.ts';
+import { ZONE_ANNOTATION } from '../../client/zones/zone-choice.ts';
 import type { AppService, KubeObject } from '../translate/context.ts';
 import { compact } from '../translate/names.ts';
 import { templateOf } from '../translate/workload.ts';

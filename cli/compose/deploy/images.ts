@@ -2,7 +2,7 @@
 
 import { rmSync } from 'node:fs';
 import { architectureOf } from '../../../actors/index.ts';
-import type { Builder } from '../../images/builder.ts';
+import type { Builder } from '../build/builder.ts';
 import { listArchitectures } from '../../images/image-resource.ts';
 import { listLoadedImages, unloadImage, uploadImage } from '../../images/image-upload.ts';
 import { isForbidden } from '../../shell/failure.ts';

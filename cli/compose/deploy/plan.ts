@@ -1,7 +1,7 @@
 // Compares a Compose project with the cluster, and describes what a deployment changes.
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Outcome } from '../../apply/apply-manifest.ts';
+import type { Outcome } from '../../objects/apply/apply-manifest.ts';
 import { formatTable } from '../../output/table.ts';
 import { refused } from '../../shell/failure.ts';
 import { anonymousOwnerOf, folderOf } from '../translate/claims.ts';

@@ -2,7 +2,7 @@
 
 import type { KubeObject } from '../translate/context.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { rolloutProgress, type RolledKind } from '../../rollout/rollout-progress.ts';
+import { rolloutProgress, type RolledKind } from '../../workloads/rollout/rollout-progress.ts';
 
 /** The third restart comes after 30 s, which lets a program outlast the start of its database. */
 const RESTARTS_LIMIT = 3;

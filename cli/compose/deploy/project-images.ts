@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { matchesImage } from '../../../actors/index.ts';
-import { findBuilder } from '../../images/builder.ts';
+import { findBuilder } from '../build/builder.ts';
 import type { ComposeProject, ComposeService } from '../project.ts';
 import type { Application } from '../translate/context.ts';
 import { namedAccounts, type ServiceImage } from '../translate/service-image.ts';

@@ -1,8 +1,8 @@
 // Reads and writes the objects of one Compose project in the cluster.
 
-import { applyManifest, type Outcome } from '../../apply/apply-manifest.ts';
-import { manifestsOf } from '../../apply/manifests.ts';
-import { LAST_APPLIED } from '../../apply/takeover.ts';
+import { applyManifest, type Outcome } from '../../objects/apply/apply-manifest.ts';
+import { manifestsOf } from '../../objects/apply/manifests.ts';
+import { LAST_APPLIED } from '../../objects/apply/takeover.ts';
 import type { Client, Request } from '../../client/client.ts';
 import { throughOutage } from '../../client/outage.ts';
 import { pathOf, type Resource } from '../../client/resources.ts';

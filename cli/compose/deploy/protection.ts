@@ -1,8 +1,8 @@
 // Applies `x-skein.survive` around a deployment, and says what each volume of a project would survive.
 
 import type { VolumeReport } from '../../../actors/index.ts';
-import { protect } from '../../commands/protect.ts';
-import { adoptGoal, refuseUnless, survivalOf } from '../../protection/protect-namespace.ts';
+import { protect } from '../../storage/commands/protect.ts';
+import { adoptGoal, refuseUnless, survivalOf } from '../../storage/protect-namespace.ts';
 import type { Invocation } from '../../shell/command.ts';
 import { EXIT, refused } from '../../shell/failure.ts';
 import { unlessUnavailable, volumeReports } from '../../storage/volume-reports.ts';

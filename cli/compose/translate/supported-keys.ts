@@ -1,7 +1,7 @@
 // Which keys of the Compose Specification the translation honours. Every other key is reported.
 
 import { isObject } from '../../../runtime/index.ts';
-import { BUILD_KEYS } from '../../images/builder.ts';
+import { BUILD_KEYS } from '../build/builder.ts';
 import type { ComposeModel, KeyPath } from '../project.ts';
 import type { Reporter } from './context.ts';
 import { EXTENSION } from './extension.ts';

@@ -2,8 +2,8 @@
 
 import { WebSocket } from 'ws';
 import { headersOf, tlsOf } from '../../client/client.ts';
-import type { PeerAccess } from '../../kubeconfig/kubeconfig.ts';
-import { refusalOf } from '../../streams/exec-socket.ts';
+import type { PeerAccess } from '../../client/kubeconfig/kubeconfig.ts';
+import { refusalOf } from '../../client/streams/exec-socket.ts';
 
 export const EXEC_PROTOCOL = 'v5.channel.k8s.io';
 const STATUS_CHANNEL = 3;

@@ -1,8 +1,8 @@
 // The revisions of a workload, each with what it changed in the pod template.
 
 import { fieldChanges, type FieldChange } from '../../../actors/objects/history/field-changes.ts';
-import type { Kept, Revision } from '../../rollout/revision.ts';
-import { presentRevision, readRevisions } from '../../rollout/revision.ts';
+import type { Kept, Revision } from '../../workloads/rollout/revision.ts';
+import { presentRevision, readRevisions } from '../../workloads/rollout/revision.ts';
 import type { AnyObject } from '../objects.ts';
 
 export interface ShownRevision extends Revision {

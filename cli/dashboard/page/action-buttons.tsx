@@ -2,8 +2,8 @@
 
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Kept, Revision } from '../../rollout/revision.ts';
-import { presentRevision, readRevisions } from '../../rollout/revision.ts';
+import type { Kept, Revision } from '../../workloads/rollout/revision.ts';
+import { presentRevision, readRevisions } from '../../workloads/rollout/revision.ts';
 import {
   canDelete,
   canRoll,

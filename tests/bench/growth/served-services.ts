@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
-import { STATUS_PATH } from '../../../cli/commands/status.ts';
+import { STATUS_PATH } from '../../../cli/health/commands/status.ts';
 import type { ApiServer } from '../api/api-server.ts';
 import { makeNamespace } from '../api/loads.ts';
 import { median } from '../consensus/contender.ts';

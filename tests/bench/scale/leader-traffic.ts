@@ -2,7 +2,7 @@
 
 import { execFileSync } from 'node:child_process';
 import { json } from 'node:stream/consumers';
-import { STATUS_PATH, type PeerStatus } from '../../../cli/commands/status.ts';
+import { STATUS_PATH, type PeerStatus } from '../../../cli/health/commands/status.ts';
 import type { ScaleZone } from './scale-zone.ts';
 
 const [WRITES, WRITE_BYTES] = [300, 2_000];

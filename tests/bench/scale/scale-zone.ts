@@ -1,6 +1,6 @@
 // Starts a preloaded zone on loopback: three voters, more full peers, a light peer, and a process with stand-ins.
 
-import { startChild } from '../../../cli/demo/child-peer.ts';
+import { startChild } from '../../../cli/machines/demo/child-peer.ts';
 import { skein } from '../../e2e/cluster.ts';
 import { fullPeerSettings, insist } from '../../e2e/small-zone.ts';
 import { PROGRAM } from '../../program.ts';

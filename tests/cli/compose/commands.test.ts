@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { composeCommands } from '../../../cli/commands/compose.ts';
+import { composeCommands } from '../../../cli/compose/commands/compose.ts';
 import { fromDockerLine } from '../../../cli/compose/project-flags.ts';
 import { oneOffPod, type OneOff } from '../../../cli/compose/translate/one-off.ts';
 import { runAs, type Ran } from '../api-server.ts';

@@ -1,14 +1,14 @@
 // What the Compose commands do differently in a namespace that is spread over zones.
 
 import assert from 'node:assert/strict';
-import { applyManifest, type Placed } from '../../../cli/apply/apply-manifest.ts';
+import { applyManifest, type Placed } from '../../../cli/objects/apply/apply-manifest.ts';
 import type { Client, Request } from '../../../cli/client/client.ts';
 import { runHelperPod } from '../../../cli/compose/deploy/helper-pod.ts';
 import { withProjectLock } from '../../../cli/compose/deploy/project-lock.ts';
 import type { ProjectObjects } from '../../../cli/compose/deploy/project-objects.ts';
 import type { KubeObject } from '../../../cli/compose/translate/context.ts';
-import { zoneModeOf } from '../../../cli/federation/command-zones.ts';
-import { inZone, zoneOf } from '../../../cli/federation/zone-choice.ts';
+import { zoneModeOf } from '../../../cli/client/zones/command-zones.ts';
+import { inZone, zoneOf } from '../../../cli/client/zones/zone-choice.ts';
 import { unreachablePeer } from '../../../cli/shell/failure.ts';
 import type { Terminal } from '../../../cli/shell/terminal.ts';
 import { startComposeApi } from './compose-api.ts';

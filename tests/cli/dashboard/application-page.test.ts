@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { createClient } from '../../../cli/client/client.ts';
 import { startLocalServer } from '../../../cli/dashboard/local-server.ts';
-import { readKubeconfig } from '../../../cli/kubeconfig/kubeconfig.ts';
+import { readKubeconfig } from '../../../cli/client/kubeconfig/kubeconfig.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
 import { eventually } from '../../until.ts';
 import { assertLooksRight, openPage, signIn, startBrowser, type OpenedPage } from './browser.ts';

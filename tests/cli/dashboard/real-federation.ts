@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
-import type { ChildPeer, Ready } from '../../../cli/demo/child-peer.ts';
+import type { ChildPeer, Ready } from '../../../cli/machines/demo/child-peer.ts';
 import { startPeerProcess } from '../../e2e/peer-process.ts';
 import { skein, temporaryDirectory } from '../../e2e/cluster.ts';
 import { PROGRAM } from '../../program.ts';

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { WebSocket } from 'ws';
 import { createClient, type Client } from '../../../cli/client/client.ts';
 import { startLocalServer, type LocalServer } from '../../../cli/dashboard/local-server.ts';
-import { readKubeconfig } from '../../../cli/kubeconfig/kubeconfig.ts';
+import { readKubeconfig } from '../../../cli/client/kubeconfig/kubeconfig.ts';
 import { startApiServer, type ApiServer } from '../api-server.ts';
 
 interface Said {

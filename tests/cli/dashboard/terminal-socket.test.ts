@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { WebSocket, type ClientOptions } from 'ws';
 import { createClient, tlsOf } from '../../../cli/client/client.ts';
 import { startLocalServer } from '../../../cli/dashboard/local-server.ts';
-import { readKubeconfig } from '../../../cli/kubeconfig/kubeconfig.ts';
+import { readKubeconfig } from '../../../cli/client/kubeconfig/kubeconfig.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
 import { startShownApplication, type ShownApplication } from './shown-application.ts';
 

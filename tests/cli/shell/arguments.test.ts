@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict';
 import { parseArguments } from '../../../cli/shell/arguments.ts';
 import type { Command } from '../../../cli/shell/command.ts';
-import { commands } from '../../../cli/shell/command-table.ts';
+import { commands } from '../../../cli/command-table.ts';
 import { CommandFailure } from '../../../cli/shell/failure.ts';
-import { auditOf } from '../../../cli/host/audit-flags.ts';
-import { parseListen, parseTaint } from '../../../cli/host/host-flags.ts';
-import { parseChanges } from '../../../cli/commands/label.ts';
+import { auditOf } from '../../../cli/machines/host/audit-flags.ts';
+import { parseListen, parseTaint } from '../../../cli/machines/host/host-flags.ts';
+import { parseChanges } from '../../../cli/objects/commands/label.ts';
 import { parseSeconds } from '../../../cli/shell/durations.ts';
-import { exitCodeOf } from '../../../cli/streams/exec-socket.ts';
-import { parseReady } from '../../../cli/demo/child-peer.ts';
+import { exitCodeOf } from '../../../cli/client/streams/exec-socket.ts';
+import { parseReady } from '../../../cli/machines/demo/child-peer.ts';
 import { runAs } from '../api-server.ts';
 
 const command = (name: string): Command => commands.find((one) => one.name === name)!;

@@ -2,8 +2,8 @@
 
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
-import { clientOf } from '../../../cli/demo/demo-cluster.ts';
-import { readKubeconfig } from '../../../cli/kubeconfig/kubeconfig.ts';
+import { clientOf } from '../../../cli/machines/demo/demo-cluster.ts';
+import { readKubeconfig } from '../../../cli/client/kubeconfig/kubeconfig.ts';
 import { startMachines } from '../../containerd/machine.ts';
 import { createRelay } from '../../containerd/relay.ts';
 import { eventually } from '../../until.ts';

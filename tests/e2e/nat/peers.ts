@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { parseReady } from '../../../cli/demo/child-peer.ts';
+import { parseReady } from '../../../cli/machines/demo/child-peer.ts';
 import { HANG_MS } from '../../timeouts.ts';
 import { watchLog } from '../../uncaught-errors.ts';
 import { PROGRAM } from '../../program.ts';

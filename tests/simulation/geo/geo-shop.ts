@@ -9,7 +9,7 @@ import { zoneChanges } from '../../../actors/resources/federation/zone-change-re
 import type { ExtraReply, ExtraRequest, ExtraVerb } from '../../../actors/api/extra-resources.ts';
 import type { Diagnosis } from '../../../actors/node/health/diagnosis.ts';
 import type { CheckResult } from '../../../actors/objects/health/finding.ts';
-import type { Move } from '../../../cli/commands/move.ts';
+import type { Move } from '../../../cli/zones/commands/move.ts';
 import { unwrap } from '../../../runtime/index.ts';
 import type { Member } from '../cluster.ts';
 import { APPS, CLAIMS, claimSpec, PLACEMENTS, workload } from '../zones/shop.ts';

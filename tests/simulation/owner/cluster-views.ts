@@ -2,8 +2,8 @@
 
 import type { PersistentVolumeList } from 'kubernetes-types/core/v1.d.ts';
 import { isGeoVolume, isStandby } from '../../../actors/objects/storage/geo-volumes.ts';
-import type { Move } from '../../../cli/commands/move.ts';
-import type { ZoneObject } from '../../../cli/commands/zones.ts';
+import type { Move } from '../../../cli/zones/commands/move.ts';
+import type { ZoneObject } from '../../../cli/zones/commands/zones.ts';
 import { NAMESPACE } from './applications.ts';
 import { ZONES } from './sequence.ts';
 import type { OwnerWorld } from './world.ts';

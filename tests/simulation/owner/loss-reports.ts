@@ -1,6 +1,6 @@
 // The losses of writes that `skein move` has shown to the user.
 
-import type { Move } from '../../../cli/commands/move.ts';
+import type { Move } from '../../../cli/zones/commands/move.ts';
 import { MOVE_PATH } from './cluster-views.ts';
 import type { OwnerWorld } from './world.ts';
 

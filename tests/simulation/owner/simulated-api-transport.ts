@@ -10,8 +10,8 @@ import {
   RESPONSE_TIMEOUT_MS,
   type ApiTransport,
 } from '../../../cli/client/api-transport.ts';
-import { zoneOfServerName } from '../../../cli/federation/zone-choice.ts';
-import type { PeerAccess } from '../../../cli/kubeconfig/kubeconfig.ts';
+import { zoneOfServerName } from '../../../cli/client/zones/zone-choice.ts';
+import type { PeerAccess } from '../../../cli/client/kubeconfig/kubeconfig.ts';
 import { admin } from '../api-client.ts';
 import type { Life } from '../cluster.ts';
 import type { OwnerWorld } from './world.ts';

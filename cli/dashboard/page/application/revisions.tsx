@@ -1,7 +1,7 @@
 // The tab with a workload's revisions: what each one changed, a button to roll back to it, and who made the changes.
 
 import type { VNode } from 'preact';
-import type { Kept } from '../../../rollout/revision.ts';
+import type { Kept } from '../../../workloads/rollout/revision.ts';
 import { canRoll, needOf, undoAction } from '../../actions.ts';
 import { revisionsOf } from '../../application/revisions.ts';
 import { targetText } from '../../findings.ts';

@@ -10,7 +10,7 @@ import { snapshotFor } from '../../../../actors/zone/health/pending-notification
 import { receiverRecords } from '../../../../actors/zone/health/receivers/namespace-receivers.ts';
 import type { Receiver } from '../../../../actors/zone/health/receivers/receiver.ts';
 import { silenceRecords } from '../../../../actors/zone/health/silences.ts';
-import { kubeconfigText } from '../../../../cli/kubeconfig/kubeconfig-text.ts';
+import { kubeconfigText } from '../../../../cli/client/kubeconfig/kubeconfig-text.ts';
 import { levelKey, type Operation } from '../../../../consensus/index.ts';
 import { createSystemClock, ok } from '../../../../runtime/index.ts';
 import { runAs, startApiServer, type ApiServer } from '../../../cli/api-server.ts';

@@ -1,0 +1,34 @@
+// `skein certificate list`, `skein certificate revoke`: lists and revokes client certificates.
+
+import { eachOf, type Command } from '../../shell/command.ts';
+import { wrongUsage } from '../../shell/failure.ts';
+import { credentialListing, deleteAccess, listFlags, printList } from '../access-resources.ts';
+
+const PLURAL = 'clientcertificates';
+
+export const certificateListCommand: Command = {
+  name: 'certificate list',
+  summary: "Show client certificates: those of administrators' kubeconfigs and of signed requests",
+  usage: '',
+  flags: listFlags,
+  asksPeer: true,
+  run: (invocation) => printList(invocation, credentialListing(PLURAL, 'ID')),
+};
+
+export const certificateRevokeCommand: Command = {
+  name: 'certificate revoke',
+  summary: 'Revoke client certificates in all zones; a machine replaces its own at once',
+  usage: 'ID...',
+  flags: {},
+  asksPeer: true,
+  examples: ['skein certificate list', 'skein certificate revoke 3f9a0c1d5e7b2468'],
+  run: async (invocation) => {
+    const { args, terminal, command } = invocation;
+    if (args.positionals.length === 0)
+      throw wrongUsage('Specify an id: `skein certificate list` shows them.', command.name);
+    await eachOf(invocation, args.positionals, async (id) => {
+      await deleteAccess(invocation, PLURAL, id);
+      terminal.out(`certificate ${id} revoked\n`);
+    });
+  },
+};

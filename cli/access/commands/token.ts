@@ -1,0 +1,80 @@
+// `skein token create`: makes a token for a machine to join, or for a program to use the API.
+
+import { lifetimeFlag, type Command } from '../../shell/command.ts';
+import type { Arguments } from '../../shell/flags.ts';
+import { parseSeconds } from '../../shell/durations.ts';
+import { refused, wrongUsage } from '../../shell/failure.ts';
+
+interface NewToken {
+  readonly status?: { readonly token?: string; readonly expiresAt?: string };
+}
+
+/** The resource and the body of the request for the token. */
+function tokenRequestOf(args: Arguments): { readonly plural: string; readonly body: unknown } {
+  const ttl = args.text('ttl');
+  const ttlSeconds = ttl === undefined ? undefined : parseSeconds(ttl);
+  if (ttl !== undefined && (ttlSeconds === undefined || ttlSeconds === 0)) {
+    throw wrongUsage(
+      `--ttl ${JSON.stringify(ttl)} is not a time such as 15m or 24h.`,
+      'token create',
+    );
+  }
+  const uses = args.count('uses');
+  if (uses === 0) throw wrongUsage('--uses must be 1 or more.', 'token create');
+  const zone = args.text('zone');
+  const newZone = args.text('new-zone');
+  const isForWitness = args.isSet('witness') === true;
+  if (isForWitness && newZone === undefined) {
+    throw wrongUsage('--witness is for a new zone: name it with --new-zone.', 'token create');
+  }
+  if (newZone !== undefined && (zone !== undefined || args.isSet('admin') === true)) {
+    throw wrongUsage('--zone and --admin are for machines, not for --new-zone.', 'token create');
+  }
+  const isForAdmin = args.isSet('admin') === true;
+  const isForApi = args.isSet('api') === true;
+  if (isForApi && [uses, zone, newZone].some((one) => one !== undefined || isForAdmin)) {
+    throw wrongUsage(
+      '--uses, --zone, --new-zone and --admin are for joining, not for --api.',
+      'token create',
+    );
+  }
+  const spec = {
+    ...(ttlSeconds === undefined ? {} : { ttlSeconds }),
+    ...(uses === undefined ? {} : { uses }),
+    ...(zone === undefined ? {} : { zone }),
+    ...(newZone === undefined ? {} : { newZone }),
+    ...(isForWitness && { witness: true }),
+    ...(isForAdmin && { admin: true }),
+  };
+  const kind = isForApi ? 'BearerToken' : 'JoinToken';
+  return { plural: `${kind.toLowerCase()}s`, body: { apiVersion: 'skein.dev/v1', kind, spec } };
+}
+
+export const tokenCreateCommand: Command = {
+  name: 'token create',
+  summary: 'Print a token with which another machine may join',
+  usage: '',
+  flags: {
+    ...lifetimeFlag('ttl', 'how long the token is valid: 15m, 24h, 7d'),
+    uses: { value: 'N', help: 'how many machines may join with it' },
+    zone: { value: 'ZONE', help: 'the zone of the machines that join with it' },
+    'new-zone': { value: 'NAME', help: 'a token for a new zone, federated with this one' },
+    witness: { help: 'the new zone only votes, and runs no pods' },
+    admin: { help: 'root of the machines that join with it administers the cluster' },
+    api: { help: 'print a bearer token for the API instead, with your identity' },
+  },
+  asksPeer: true,
+  examples: ['skein token create --ttl 1h > token', 'skein token create --api --ttl 15m'],
+  run: async ({ args, terminal, session }) => {
+    const { plural, body } = tokenRequestOf(args);
+    const { client } = await session();
+    const { status } = await client.json<NewToken>({
+      method: 'POST',
+      path: `/apis/skein.dev/v1/${plural}`,
+      body,
+    });
+    if (status?.token === undefined) throw refused(`${client.peer().server} returned no token.`);
+    terminal.out(`${status.token}\n`);
+    if (status.expiresAt !== undefined) terminal.err(`Valid until ${status.expiresAt}.\n`);
+  },
+};

@@ -1,0 +1,127 @@
+// `skein token list`, `skein token revoke`: lists and revokes join tokens and API tokens. Their secrets cannot be shown again.
+
+import { createHash } from 'node:crypto';
+import type { Command } from '../../shell/command.ts';
+import { asFailure, EXIT, wrongUsage } from '../../shell/failure.ts';
+import { formatObjects, outputFormat } from '../../output/object-output.ts';
+import { cellText, formatTable } from '../../output/table.ts';
+import type { Resource } from '../../client/resources.ts';
+import type { ApiObject } from '../../client/watch.ts';
+import {
+  askAccess,
+  credentialListing,
+  deleteAccess,
+  listFlags,
+  printList,
+  tableOf,
+  type CredentialObject,
+} from '../access-resources.ts';
+
+/** An object of kind JoinToken in skein.dev/v1. */
+interface TokenObject extends ApiObject {
+  readonly status?: {
+    readonly state?: string;
+    readonly usesLeft?: number;
+    readonly createdBy?: string;
+    readonly expiresAt?: string;
+  };
+}
+
+const TOKENS_PATH = '/apis/skein.dev/v1/jointokens';
+
+const resource: Resource = {
+  group: 'skein.dev',
+  version: 'v1',
+  plural: 'jointokens',
+  singular: 'jointoken',
+  kind: 'JoinToken',
+  shortNames: [],
+  categories: [],
+  namespaced: false,
+  verbs: ['create', 'get', 'list', 'delete'],
+};
+
+const API_TOKENS = credentialListing('bearertokens', 'API TOKEN');
+const API_TOKEN_ID = /^[0-9a-f]{16}$/;
+
+/** The full text of a token is accepted in place of its id, but only the id is sent. */
+function idIn(text: string): string {
+  const [first = '', claims] = text.split('.');
+  if (first !== 'skein' || claims === undefined) return first;
+  return createHash('sha256').update(Buffer.from(claims, 'base64url')).digest('hex').slice(0, 16);
+}
+
+const HEADER = ['ID', 'STATE', 'USES', 'ZONE', 'EXPIRES', 'MADE BY'];
+
+function row({ metadata, spec = {}, status = {} }: TokenObject): readonly string[] {
+  const { uses, ephemeralMachines } = spec;
+  const used = typeof uses === 'number' ? uses - (status.usesLeft ?? 0) : 0;
+  return [
+    metadata?.name,
+    status.state,
+    typeof ephemeralMachines === 'number'
+      ? `${ephemeralMachines} at a time`
+      : `${used}/${String(uses)}`,
+    spec['zone'],
+    status.expiresAt,
+    status.createdBy,
+  ].map(cellText);
+}
+
+export const tokenListCommand: Command = {
+  name: 'token list',
+  summary: 'Show join tokens and API tokens: uses, when they expire, who made them',
+  usage: '',
+  flags: { ...listFlags, api: { help: 'only API tokens, which --output leaves out otherwise' } },
+  asksPeer: true,
+  run: async (invocation) => {
+    const { args, terminal, session } = invocation;
+    if (args.isSet('api') === true) return printList(invocation, API_TOKENS);
+    if (args.positionals.length > 0) {
+      throw wrongUsage('`skein token list` takes no arguments.', 'token list');
+    }
+    const format = outputFormat(args.text('output'), 'token list');
+    const { client } = await session();
+    const { items } = await client.json<{ readonly items: readonly TokenObject[] }>({
+      path: TOKENS_PATH,
+    });
+    if (format === 'table' || format === 'wide') {
+      terminal.out(formatTable([HEADER, ...items.map(row)]));
+      // An earlier release lists no API tokens, and a role may cover only join tokens.
+      const { items: others } = await askAccess<{ items: CredentialObject[] }>(client, {
+        path: API_TOKENS.plural,
+      }).catch((error: unknown) => {
+        if ([403, 404, 405].includes(asFailure(error).status?.code ?? 0)) return { items: [] };
+        throw error;
+      });
+      if (others.length > 0) terminal.out(`\n${tableOf(API_TOKENS, others)}`);
+    } else {
+      const found = items.map((object) => ({ resource, object }));
+      terminal.out(formatObjects(found, format, false));
+    }
+    return EXIT.done;
+  },
+};
+
+export const tokenRevokeCommand: Command = {
+  name: 'token revoke',
+  summary: 'Revoke join tokens and API tokens',
+  usage: 'ID...',
+  flags: {},
+  asksPeer: true,
+  examples: ['skein token list', 'skein token revoke abcd2345'],
+  run: async (invocation) => {
+    const { args, terminal, session } = invocation;
+    if (args.positionals.length === 0) {
+      throw wrongUsage('Specify the id of a token: `skein token list` shows them.', 'token revoke');
+    }
+    const { client } = await session();
+    for (const id of args.positionals.map(idIn)) {
+      const path = `${TOKENS_PATH}/${encodeURIComponent(id)}`;
+      if (API_TOKEN_ID.test(id)) await deleteAccess(invocation, API_TOKENS.plural, id);
+      else await client.json({ method: 'DELETE', path });
+      terminal.out(`token ${id} revoked\n`);
+    }
+    return EXIT.done;
+  },
+};

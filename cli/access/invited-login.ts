@@ -1,0 +1,68 @@
+// Exchanges an invitation for the contexts and the credential of a kubeconfig.
+//
+// The credential is a client certificate wherever the peers can be reached directly, because a zone cannot replay it in
+// another zone. The ingress proxy terminates TLS, so a login through the published name gets a token.
+
+import { createClient } from '../client/client.ts';
+import { federationContexts, type FederationContexts } from '../client/zones/zone-contexts.ts';
+import type { KnownZone } from '../client/zones/zone-choice.ts';
+import type { PeerAccess } from '../client/kubeconfig/kubeconfig.ts';
+import { askOnce, type OpenedLink } from './sign-in-link.ts';
+
+export interface ShownRole {
+  readonly role: string;
+  readonly namespace: string;
+}
+
+interface LoginStatus extends ShownRole {
+  readonly user: string;
+  /** Absent at peers of release 0.3.0. */
+  readonly roles?: readonly ShownRole[];
+  readonly token?: string;
+  readonly peers: readonly { readonly name: string; readonly server: string }[];
+  readonly zones: readonly KnownZone[];
+}
+
+const roleText = ({ role, namespace }: ShownRole): string =>
+  `the role ${role} in ${namespace === '' ? 'the whole cluster' : `namespace ${namespace}`}`;
+
+export const rolesText = (roles: readonly ShownRole[]): string => roles.map(roleText).join(' and ');
+
+async function createLogin(
+  entry: PeerAccess,
+  invitation: string,
+  spec: object,
+): Promise<LoginStatus> {
+  const body = { apiVersion: 'skein.dev/v1', kind: 'Login', spec };
+  const request = { method: 'POST', path: '/apis/skein.dev/v1/logins', body };
+  return (await askOnce<{ status: LoginStatus }>({ ...entry, token: invitation }, request)).status;
+}
+
+export const redeemForToken = async (entry: PeerAccess, invitation: string): Promise<string> =>
+  (await createLogin(entry, invitation, {})).token!;
+
+export async function redeemInvitation(
+  { entry, authority }: Pick<OpenedLink, 'entry' | 'authority'>,
+  invitation: string,
+  note: (sentence: string) => void,
+): Promise<FederationContexts & { readonly who: string }> {
+  const offer = await createLogin(entry, invitation, { dryRun: true });
+  const who = `${offer.user}, with ${rolesText(offer.roles ?? [offer])}`;
+  const base = { ...entry, namespace: offer.namespace || 'default' };
+  const peers = offer.peers.map((peer): PeerAccess => ({ ...base, ...peer, authority }));
+  // The link's address has just worked, and may differ from the peer's own behind NAT.
+  const first = entry.authority === undefined ? peers[0]! : { ...peers[0]!, server: entry.server };
+  const isDirect = await askOnce(first, { path: '/version' }).then(Boolean, () => false);
+  if (!isDirect) {
+    const current = { ...base, token: await redeemForToken(entry, invitation) };
+    return { who, current, contexts: [current] };
+  }
+  const { createLoginCertificate } = await import('../../actors/index.ts');
+  const keys = await createLoginCertificate(offer.user);
+  await createLogin(entry, invitation, { certificate: keys.certificate });
+  const current = { ...first, ...keys };
+  if (offer.zones.length < 2) return { who, current, contexts: [current, ...peers.slice(1)] };
+  const client = createClient({ peers: [current], mayMoveOn: false, note });
+  const zones = federationContexts(client, offer.zones, {}, note).finally(client.close);
+  return { who, ...(await zones) };
+}

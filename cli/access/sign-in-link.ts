@@ -1,0 +1,72 @@
+// Opens a sign-in link: finds the cluster's CA by the link's pin, before any secret is sent.
+//
+//   https://PEER:6443/ui/#invite=SECRET.NAME,ca=PIN      a peer's own address, with the hashes of its CAs' keys
+//   https://HOST/ui/#invite=SECRET.NAME                  the published name, with a certificate that the system trusts
+
+import { createHash, X509Certificate } from 'node:crypto';
+import { createClient, type Request } from '../client/client.ts';
+import type { PeerAccess } from '../client/kubeconfig/kubeconfig.ts';
+import { isNotFound, refused, wrongUsage, type CommandFailure } from '../shell/failure.ts';
+
+export const SIGN_IN_PATH = '/sign-in';
+
+export interface OpenedLink {
+  /** Without credentials. It has no `authority` under a published name. */
+  readonly entry: PeerAccess;
+  /** The CA certificates of the peers' own addresses. */
+  readonly authority: string;
+  readonly issuers: readonly string[];
+  /** The bearer token of the link's invitation. */
+  readonly invitation: string | undefined;
+}
+
+/** Sends one request, on a connection of its own. */
+export function askOnce<T>(peer: PeerAccess, request: Request): Promise<T> {
+  const client = createClient({ peers: [peer], mayMoveOn: false, note: () => undefined });
+  return client.json<T>(request).finally(client.close);
+}
+
+const askOffer = (peer: PeerAccess): Promise<Pick<OpenedLink, 'authority' | 'issuers'>> =>
+  askOnce<OpenedLink>(peer, { path: SIGN_IN_PATH }).catch((error: CommandFailure) => {
+    if (!isNotFound(error) && error.status?.code !== 401) throw error;
+    throw refused(`${peer.server} offers no sign-in: it needs Skein 0.3.0 or later.`);
+  });
+
+function isPinned(pem: string, pins: readonly string[]): boolean {
+  const key = new X509Certificate(pem).publicKey.export({ type: 'spki', format: 'der' });
+  return pins.includes(createHash('sha256').update(key).digest('hex').slice(0, 32));
+}
+
+const fieldsOf = (link: string): URLSearchParams =>
+  new URLSearchParams(new URL(link).hash.slice(1).replaceAll(',', '&'));
+
+/** The bearer token of the link's invitation. */
+export function invitationIn(link: string): string | undefined {
+  const invite = fieldsOf(link).get('invite');
+  return invite === null ? undefined : `skein-login.${invite}`;
+}
+
+/** Undefined for a link to the published name. */
+export const pinsIn = (link: string): readonly string[] | undefined =>
+  fieldsOf(link).get('ca')?.split('.');
+
+export async function openLink(link: string): Promise<OpenedLink> {
+  if (!link.startsWith('https://') || !URL.canParse(link))
+    throw wrongUsage('Specify the link that you were given. It begins with https://.', 'login');
+  const { origin: server, hostname: name } = new URL(link);
+  const pins = pinsIn(link);
+  const invitation = invitationIn(link);
+  const entry: PeerAccess = { name, server, skipVerification: false, namespace: 'default' };
+  if (pins === undefined) return { ...(await askOffer(entry)), entry, invitation };
+  const unverified = await askOffer({ ...entry, skipVerification: true });
+  const pinned = (unverified.authority.match(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----/g) ?? [])
+    .filter((pem) => isPinned(pem, pins))
+    .join('\n');
+  if (pinned === '') {
+    throw refused(
+      `${server} does not have the CA that the link names: the link is incomplete, or for another cluster.`,
+    );
+  }
+  const offer = await askOffer({ ...entry, authority: pinned });
+  return { ...offer, entry: { ...entry, authority: offer.authority }, invitation };
+}

@@ -1,0 +1,69 @@
+// Forwards one connection to a pod's port over a WebSocket: channel 0 carries the data, channel 1 errors.
+
+import type { Socket } from 'node:net';
+import { WebSocket } from 'ws';
+import { headersOf, tlsOf } from '../client.ts';
+import { refusalOf } from './exec-socket.ts';
+import { unreachablePeer, type CommandFailure } from '../../shell/failure.ts';
+import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+
+const PROTOCOL = 'v4.channel.k8s.io';
+const CHANNEL = { data: 0, error: 1 } as const;
+const CONNECT_MS = 5_000;
+/** Above this many unsent bytes, the local connection is paused. */
+const UNSENT_LIMIT_BYTES = 1024 * 1024;
+/** Each channel begins with the number of its port. */
+const PORT_BYTES = 2;
+
+/** Connects a local connection to the port. Resolves when either side has ended. Rejects if the peer refuses. */
+export function joinPort(
+  peer: PeerAccess,
+  path: string,
+  local: Socket,
+): Promise<string | undefined> {
+  const headers = headersOf(peer);
+  const socket = new WebSocket(`${peer.server.replace(/^http/, 'ws')}${path}`, [PROTOCOL], {
+    ...tlsOf(peer),
+    headers,
+    handshakeTimeout: CONNECT_MS,
+    perMessageDeflate: false,
+  });
+  const begun = new Set<number>();
+  let errorText = '';
+  local.pause();
+  local.on('data', (chunk: Buffer) => {
+    if (socket.readyState !== WebSocket.OPEN) return;
+    if (socket.bufferedAmount > UNSENT_LIMIT_BYTES) local.pause();
+    socket.send(Buffer.concat([Buffer.of(CHANNEL.data), chunk]), () => {
+      if (socket.bufferedAmount <= UNSENT_LIMIT_BYTES) local.resume();
+    });
+  });
+  local.on('error', () => socket.close());
+  local.on('close', () => socket.close());
+  socket.on('open', () => local.resume());
+  socket.on('message', (message: Buffer) => {
+    const channel = message[0]!;
+    const bytes = message.subarray(begun.has(channel) ? 1 : 1 + PORT_BYTES);
+    begun.add(channel);
+    if (channel === CHANNEL.error) errorText += bytes.toString('utf8');
+    else if (bytes.length > 0 && !local.write(bytes)) {
+      socket.pause();
+      local.once('drain', () => socket.resume());
+    }
+  });
+  return new Promise((resolve, reject: (failure: CommandFailure) => void) => {
+    const end = (): void => void local.end();
+    socket.on('unexpected-response', (_request, response) => {
+      local.destroy();
+      void refusalOf(response, response.statusCode ?? 0, 'port-forward').then(reject, reject);
+    });
+    socket.on('error', (error) => {
+      local.destroy();
+      reject(unreachablePeer(`Lost the connection to ${peer.server}: ${error.message}.`, error));
+    });
+    socket.on('close', () => {
+      end();
+      resolve(errorText === '' ? undefined : errorText);
+    });
+  });
+}

@@ -1,0 +1,224 @@
+// All commands, in the order of the help.
+
+import { composeCommands } from './compose/commands/compose.ts';
+import { zonesGrowCommand } from './zones/commands/zones-grow.ts';
+import type { Command } from './shell/command.ts';
+import { alertsCommand } from './health/commands/alerts.ts';
+import { alertsSilenceCommand, alertsUnsilenceCommand } from './health/commands/alerts-silence.ts';
+import { alertsAllowCommand } from './health/commands/alerts-allow.ts';
+import { alertsRulesCommand } from './health/commands/alerts-rules.ts';
+import { alertsTestCommand, alertsToCommand } from './health/commands/alerts-to.ts';
+import { applyCommand } from './objects/commands/apply.ts';
+import { authorityRotateCommand } from './access/commands/authority-rotate.ts';
+import { backupCommand } from './storage/commands/backup.ts';
+import { backupScheduleCommand } from './storage/commands/backup-schedule.ts';
+import {
+  certificateListCommand,
+  certificateRevokeCommand,
+} from './access/commands/certificates.ts';
+import { completionCommand } from './shell/commands/completion.ts';
+import { cordonCommand, uncordonCommand } from './machines/commands/cordon.ts';
+import { cpCommand } from './workloads/commands/cp.ts';
+import { createCommands } from './objects/commands/create.ts';
+import { credentialCommands } from './compose/commands/credentials.ts';
+import { dashboardCommand } from './dashboard/commands/dashboard.ts';
+import { dashboardPublishCommand } from './dashboard/commands/dashboard-publish.ts';
+import { deleteCommand } from './objects/commands/delete.ts';
+import { demoCommand } from './machines/commands/demo.ts';
+import { deployCommand, undeployCommand } from './compose/commands/deploy.ts';
+import { describeCommand } from './objects/commands/describe.ts';
+import { diffCommand } from './objects/commands/diff.ts';
+import { doctorCommand } from './health/commands/doctor.ts';
+import { drainCommand } from './machines/commands/drain.ts';
+import { editCommand } from './objects/commands/edit.ts';
+import { evacuateCommand } from './zones/commands/evacuate.ts';
+import { eventsCommand } from './workloads/commands/events.ts';
+import { ingressCommand } from './network/commands/ingress.ts';
+import { dnsAddCommand, dnsRemoveCommand } from './network/commands/dns-domains.ts';
+import { dnsCommand } from './network/commands/dns.ts';
+import { evictionCommand } from './machines/commands/eviction.ts';
+import { execCommand } from './workloads/commands/exec.ts';
+import { explainCommand } from './objects/commands/explain.ts';
+import { exposeCommand } from './objects/commands/expose.ts';
+import { getCommand } from './objects/commands/get.ts';
+import { installCommand } from './machines/commands/install.ts';
+import { uninstallCommand } from './machines/commands/uninstall.ts';
+import { kubeconfigCommand } from './access/commands/kubeconfig.ts';
+import { annotateCommand, labelCommand } from './objects/commands/label.ts';
+import { leaveCommand } from './machines/commands/leave.ts';
+import { loginCommand, loginTokenCommand } from './access/commands/login.ts';
+import { logoutCommand } from './access/commands/logout.ts';
+import { logsCommand } from './workloads/commands/logs.ts';
+import { peersCommand } from './health/commands/peers.ts';
+import { peersRemoveCommand } from './machines/commands/peers-remove.ts';
+import { imagesCommand, imagesSetCommand } from './images/commands/images.ts';
+import { imagesLoadCommand, imagesUnloadCommand } from './images/commands/images-load.ts';
+import { machinesCommands } from './machines/commands/machines.ts';
+import { moveCommand } from './zones/commands/move.ts';
+import { networkCommand, networkSetCommand } from './network/commands/network.ts';
+import { patchCommand } from './objects/commands/patch.ts';
+import { portForwardCommand } from './workloads/commands/port-forward.ts';
+import { rebalanceCommand } from './machines/commands/rebalance.ts';
+import { recoverCommand } from './machines/commands/recover.ts';
+import { rejoinCommand } from './machines/commands/rejoin.ts';
+import { restoreCommand } from './storage/commands/restore.ts';
+import { rolloutCommands } from './workloads/commands/rollout.ts';
+import { runCommand } from './workloads/commands/run.ts';
+import { scaleCommand } from './workloads/commands/scale.ts';
+import { spreadCommand } from './zones/commands/spread.ts';
+import { statusCommand } from './health/commands/status.ts';
+import { tokenCreateCommand } from './access/commands/token.ts';
+import { tokenListCommand, tokenRevokeCommand } from './access/commands/tokens.ts';
+import { queryCommand } from './workloads/commands/query.ts';
+import { topCommand } from './workloads/commands/top.ts';
+import { joinCommand, upCommand } from './machines/commands/up.ts';
+import { upgradeCommand, upgradeFinishCommand } from './machines/commands/upgrade.ts';
+import { upgradeApplyCommands } from './machines/commands/upgrade-apply.ts';
+import { userInviteCommand, userListCommand, userRemoveCommand } from './access/commands/user.ts';
+import { userOidcCommand } from './access/commands/user-oidc.ts';
+import { versionCommand } from './health/commands/version.ts';
+import { volumesExportCommand, volumesImportCommand } from './storage/commands/volumes.ts';
+import { waitCommand } from './objects/commands/wait.ts';
+import { whyCommand } from './health/commands/why.ts';
+import { zonesCommand } from './zones/commands/zones.ts';
+import { zonesAcceptCommand } from './zones/commands/zones-accept.ts';
+import { zonesAllowCommand } from './zones/commands/zones-allow.ts';
+import { zonesRecoverCommand, zonesRemoveCommand } from './zones/commands/zones-change.ts';
+import { zonesLateCommand } from './zones/commands/zones-late.ts';
+import { zonesJoinCommand } from './zones/commands/zones-join.ts';
+import { zonesOpenCommand } from './zones/commands/zones-open.ts';
+import type { CommandGroups } from './shell/help.ts';
+import { protectCommand } from './storage/commands/protect.ts';
+import { volumesCommand } from './storage/commands/volumes-list.ts';
+import {
+  volumesPurgeCommand,
+  volumesTrashCommand,
+  volumesUndeleteCommand,
+} from './storage/commands/volumes-trash.ts';
+import { volumesMoveCommand } from './storage/commands/volumes-move.ts';
+import { zonesLostCommand } from './zones/commands/zones-lost.ts';
+
+export const commandGroups: CommandGroups = [
+  ['Compose projects', [deployCommand, undeployCommand, ...composeCommands, ...credentialCommands]],
+  [
+    'Peers',
+    [
+      upCommand,
+      joinCommand,
+      ...machinesCommands,
+      installCommand,
+      uninstallCommand,
+      tokenCreateCommand,
+      tokenListCommand,
+      tokenRevokeCommand,
+      peersCommand,
+      statusCommand,
+      doctorCommand,
+      alertsCommand,
+      alertsRulesCommand,
+      alertsToCommand,
+      alertsAllowCommand,
+      alertsTestCommand,
+      alertsSilenceCommand,
+      alertsUnsilenceCommand,
+      dashboardCommand,
+      dashboardPublishCommand,
+      leaveCommand,
+      peersRemoveCommand,
+      backupCommand,
+      restoreCommand,
+      backupScheduleCommand,
+      protectCommand,
+      volumesCommand,
+      volumesMoveCommand,
+      volumesImportCommand,
+      volumesExportCommand,
+      volumesTrashCommand,
+      volumesUndeleteCommand,
+      volumesPurgeCommand,
+      networkCommand,
+      networkSetCommand,
+      ingressCommand,
+      dnsCommand,
+      dnsAddCommand,
+      dnsRemoveCommand,
+      imagesCommand,
+      imagesSetCommand,
+      imagesLoadCommand,
+      imagesUnloadCommand,
+      authorityRotateCommand,
+      upgradeCommand,
+      ...upgradeApplyCommands,
+      upgradeFinishCommand,
+    ],
+  ],
+  [
+    'Users',
+    [
+      userInviteCommand,
+      userListCommand,
+      userRemoveCommand,
+      userOidcCommand,
+      loginCommand,
+      loginTokenCommand,
+      logoutCommand,
+      certificateListCommand,
+      certificateRevokeCommand,
+    ],
+  ],
+  [
+    'Zones',
+    [
+      zonesCommand,
+      zonesJoinCommand,
+      zonesAllowCommand,
+      zonesGrowCommand,
+      spreadCommand,
+      evacuateCommand,
+      moveCommand,
+      zonesOpenCommand,
+      zonesAcceptCommand,
+      zonesLateCommand,
+      zonesLostCommand,
+      zonesRemoveCommand,
+      zonesRecoverCommand,
+    ],
+  ],
+  [
+    'Objects',
+    [
+      applyCommand,
+      diffCommand,
+      deleteCommand,
+      getCommand,
+      describeCommand,
+      labelCommand,
+      annotateCommand,
+      patchCommand,
+      editCommand,
+      waitCommand,
+      eventsCommand,
+      whyCommand,
+      explainCommand,
+    ],
+  ],
+  ['New objects', [...createCommands, runCommand, exposeCommand]],
+  [
+    'Workloads',
+    [
+      scaleCommand,
+      ...rolloutCommands,
+      logsCommand,
+      execCommand,
+      cpCommand,
+      portForwardCommand,
+      topCommand,
+      queryCommand,
+    ],
+  ],
+  ['Nodes', [cordonCommand, uncordonCommand, drainCommand, rebalanceCommand, evictionCommand]],
+  ['After a loss, on a stopped peer', [recoverCommand, rejoinCommand]],
+  ['Also', [kubeconfigCommand, completionCommand, versionCommand, demoCommand]],
+];
+
+export const commands: readonly Command[] = commandGroups.flatMap(([, all]) => all);

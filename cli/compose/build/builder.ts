@@ -1,0 +1,212 @@
+// Builds images with the builder that the user has: Docker, Podman or Buildah.
+//
+//   for each platform: build --> export --> a manifest;   several platforms --> an index
+//
+// The manifests are written here, from configuration and layers alone. The digest of an image therefore does not depend
+// on its local name, or on what a builder adds to an export.
+
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import type { ImageConfig } from '../../../actors/index.ts';
+import { architectureOf } from '../../../actors/index.ts';
+import { captureProgram, runProgram, type ProgramOptions } from '../../../runtime/index.ts';
+import type { ComposeBuild } from '../project.ts';
+import { refused, wrongUsage } from '../../shell/failure.ts';
+import type { Terminal } from '../../shell/terminal.ts';
+import { buildCommand, isDocker, localName } from './build-command.ts';
+import type { BuildBackend, BuildRequest } from './build-command.ts';
+import {
+  blobOf,
+  createIndex,
+  createManifest,
+  throwIfInterrupted,
+} from '../../images/image-archive.ts';
+import type { ArchivedBlob, ArchivedImage } from '../../images/image-archive.ts';
+import { exportBySave, exportToDirectory, type RunBuilder } from '../../images/image-export.ts';
+
+export { BUILD_KEYS } from './build-command.ts';
+export type { BuildRequest } from './build-command.ts';
+
+export interface BuiltImage extends ArchivedImage {
+  /** The digests of the layers of all platforms. */
+  readonly layers: readonly string[];
+  /** `config` of the image's configuration, for the first platform. */
+  readonly config: ImageConfig;
+}
+
+export interface Builder {
+  readonly name: string;
+  /** `directory` is an empty temporary folder. It holds the image's blobs until the caller removes it. */
+  readonly build: (request: BuildRequest, directory: string) => Promise<BuiltImage>;
+}
+
+interface PlatformImage extends Pick<BuiltImage, 'layers' | 'config' | 'blobs'> {
+  readonly platform: string;
+  readonly manifest: ArchivedBlob;
+}
+
+const PROGRAMS: readonly string[] = ['docker', 'podman', 'buildah'];
+const PROBE_TIMEOUT_MS = 20_000;
+const FIRST_DOCKER_WITHOUT_BUILDKIT = 23;
+const OUTPUT_LIMIT = 16 * 1_024;
+const SHOWN_LINES = 30;
+/** Node's names for architectures, where they differ from OCI's. */
+
+/** Throws the reason why the program cannot build. */
+async function probeBackend(terminal: Terminal, program: string): Promise<BuildBackend> {
+  const { environment: env, interrupted: signal } = terminal;
+  const ask = async (...args: readonly string[]): Promise<string> => {
+    const ran = await runProgram(program, args, { env, signal, timeoutMs: PROBE_TIMEOUT_MS });
+    if (ran.ok) return ran.value;
+    throw ran.error.code === 'not-found' ? new Error('not installed') : ran.error;
+  };
+  if (program !== 'docker') {
+    await ask('info');
+    return program as BuildBackend;
+  }
+  // This fails if the client cannot reach an engine.
+  const version = await ask('version', '--format={{.Client.Version}}');
+  const buildx = await ask('buildx', 'version').catch(() => undefined);
+  // The package podman-docker installs Podman under the name `docker`.
+  if (buildx !== undefined) return buildx.startsWith('buildah') ? 'podman' : 'buildx';
+  return parseInt(version, 10) < FIRST_DOCKER_WITHOUT_BUILDKIT
+    ? 'docker-buildkit'
+    : 'docker-legacy';
+}
+
+/** The first builder that is installed and works. `wanted` is the value of `--builder`. */
+export async function findBuilder(
+  terminal: Terminal,
+  wanted: string | undefined,
+): Promise<Builder> {
+  if (wanted !== undefined && !PROGRAMS.includes(wanted)) {
+    throw wrongUsage(`--builder must be docker, podman or buildah, not ${wanted}.`, 'deploy');
+  }
+  const failures: string[] = [];
+  for (const program of wanted === undefined ? PROGRAMS : [wanted]) {
+    try {
+      return createBuilder(terminal, program, await probeBackend(terminal, program));
+    } catch (error) {
+      throwIfInterrupted(terminal.interrupted);
+      failures.push(`  ${program}: ${(error as Error).message}\n`);
+    }
+  }
+  throw refused(
+    `No image builder works on this machine:\n${failures.join('')}` +
+      'Install and start Docker, or install Podman or Buildah (on Debian: apt install buildah).',
+  );
+}
+
+/** Shows the output as it comes if standard error is a terminal, and otherwise its last lines after a failure. */
+async function runShown(
+  terminal: Terminal,
+  program: string,
+  args: readonly string[],
+  options: ProgramOptions,
+  failure: string,
+): Promise<void> {
+  const isLive = 'isTTY' in terminal.errStream && terminal.errStream.isTTY === true;
+  let output = '';
+  const exit = await captureProgram(program, args, {
+    ...options,
+    env: { ...terminal.environment, ...options.env },
+    signal: terminal.interrupted,
+    onOutput: (text) => {
+      if (isLive) terminal.err(text);
+      else output = (output + text).slice(-OUTPUT_LIMIT);
+    },
+  });
+  throwIfInterrupted(terminal.interrupted);
+  if (!exit.ok) throw exit.error;
+  if (exit.value.exitCode === 0) return;
+  if (output !== '')
+    terminal.err(`${output.trimEnd().split('\n').slice(-SHOWN_LINES).join('\n')}\n`);
+  throw refused(failure);
+}
+
+function emulationHint(platform: string): string {
+  const own = architectureOf(process.arch);
+  if (platform.split('/')[1] === own) return '';
+  return ` This machine is ${own}, so RUN steps for ${platform} need emulation (on Debian: apt install qemu-user-static).`;
+}
+
+function isFromScratch({
+  context,
+  dockerfile = 'Dockerfile',
+  dockerfile_inline,
+}: ComposeBuild): boolean {
+  const path = resolve(context, dockerfile);
+  const text = dockerfile_inline ?? (existsSync(path) ? readFileSync(path, 'utf8') : '');
+  return /^\s*FROM\s+scratch(\s|$)/im.test(text);
+}
+
+/**
+ * Checks the architecture of a built image. For `FROM scratch`, Buildah's cache and Docker's legacy builder ignore the
+ * platform, so there the configuration is corrected.
+ */
+function configFor(
+  { tag, build }: BuildRequest,
+  platform: string,
+  config: ArchivedBlob,
+): ArchivedBlob {
+  const [, architecture, variant] = platform.split('/');
+  const parsed = JSON.parse(config.content.toString()) as { architecture: string };
+  if (parsed.architecture === architecture) return config;
+  if (isFromScratch(build))
+    return blobOf(Buffer.from(JSON.stringify({ ...parsed, architecture, variant })));
+  throw refused(
+    `${tag} was built for ${parsed.architecture}, but the cluster needs ${platform}: check that the base image exists for that platform.`,
+  );
+}
+
+function createBuilder(terminal: Terminal, program: string, backend: BuildBackend): Builder {
+  const buildPlatform = async (
+    request: BuildRequest,
+    platform: string,
+    directory: string,
+  ): Promise<PlatformImage> => {
+    const { tag } = request;
+    const { args, env, input, files } = buildCommand(backend, request, platform, directory);
+    for (const [path, text] of Object.entries(files)) writeFileSync(path, text, { mode: 0o600 });
+    const failure = `${program} failed to build ${tag} for ${platform}.${emulationHint(platform)}`;
+    // In the user's folder, Buildah would prefer a Dockerfile there to that of a remote context.
+    await runShown(terminal, program, args, { env, input, cwd: directory }, failure);
+
+    const run: RunBuilder = (words) =>
+      runShown(terminal, program, words, {}, `${program} failed to export ${tag}.`);
+    const target = join(directory, platform.replaceAll('/', '-'));
+    const { config: exported, layers } = await (isDocker(backend)
+      ? exportBySave(run, localName(tag), target, terminal.interrupted)
+      : exportToDirectory(run, backend, localName(tag), target));
+    const config = configFor(request, platform, exported);
+    const parsed = JSON.parse(config.content.toString()) as Partial<Pick<BuiltImage, 'config'>>;
+    const manifest = await createManifest(config, layers);
+    return {
+      platform,
+      manifest,
+      blobs: [manifest, config, ...layers],
+      layers: layers.map(({ digest }) => digest),
+      config: parsed.config ?? {},
+    };
+  };
+  return {
+    name: program,
+    build: async (request, directory) => {
+      const images: PlatformImage[] = [];
+      for (const platform of new Set(request.platforms.toSorted())) {
+        images.push(await buildPlatform(request, platform, directory));
+      }
+      const [first] = images;
+      if (first === undefined) throw refused(`cannot build ${request.tag}: no platform is known`);
+      const root = images.length === 1 ? first.manifest : createIndex(images);
+      const blobs = [root, ...images.flatMap((image) => image.blobs)];
+      return {
+        names: [],
+        digest: root.digest,
+        blobs: [...new Map(blobs.map((blob) => [blob.digest, blob])).values()],
+        layers: [...new Set(images.flatMap(({ layers }) => layers))],
+        config: first.config,
+      };
+    },
+  };
+}

@@ -1,0 +1,163 @@
+// `skein alerts to`, `skein alerts test`: add an alert receiver, and send it a test notification.
+
+import { RECEIVER_SECRET_TYPE } from '../../../actors/index.ts';
+import type { Client } from '../../client/client.ts';
+import type { Command } from '../../shell/command.ts';
+import { EXIT, isConflict, refused, wrongUsage } from '../../shell/failure.ts';
+import { pathIn, scopeOf, SKEIN_API } from './alerts.ts';
+
+/** Longer than the 15 s that an alert receiver has to respond. */
+const TEST_TIMEOUT_MS = 25_000;
+
+/** Guesses the type of receiver from its URL. */
+export function receiverType({ protocol, hostname, pathname }: URL): string {
+  if (protocol === 'smtp:' || protocol === 'smtps:') return 'email';
+  if (hostname === 'hooks.slack.com' || pathname.endsWith('/slack')) return 'slack';
+  if (hostname.startsWith('ntfy.')) return 'ntfy';
+  if (hostname === 'hc-ping.com') return 'heartbeat';
+  return pathname.endsWith('/api/v2/alerts') ? 'alertmanager' : 'webhook';
+}
+
+/** The receiver's secret: a token, or the URL itself if that is a credential. */
+function secretOf(url: URL, type: string, token: string | undefined) {
+  const { username, password } = url;
+  const isSecret = type === 'slack' || type === 'heartbeat';
+  const data = {
+    ...(isSecret && { url: url.href }),
+    ...(!isSecret && username !== '' && { username: decodeURIComponent(username) }),
+    ...(!isSecret && password !== '' && { password: decodeURIComponent(password) }),
+    ...(token !== undefined && { token }),
+  };
+  return { data: Object.keys(data).length === 0 ? undefined : data, isSecret };
+}
+
+/** `namespace` is undefined for a receiver of the whole zone. */
+async function test(
+  client: Client,
+  receiver: string,
+  namespace: string | undefined,
+): Promise<void> {
+  const kind = namespace === undefined ? 'AlertTest' : 'NamespaceAlertTest';
+  const body = { apiVersion: 'skein.dev/v1', kind, spec: { receiver } };
+  const path =
+    namespace === undefined ? `${SKEIN_API}/alerttests` : pathIn(namespace, 'namespacealerttests');
+  await client.json({ method: 'POST', path, body, timeoutMs: TEST_TIMEOUT_MS });
+}
+
+export const alertsToCommand: Command = {
+  name: 'alerts to',
+  summary: 'Send alerts to a webhook, ntfy, Slack or e-mail',
+  usage: 'URL',
+  flags: {
+    name: { value: 'NAME', help: 'name of the receiver (default: its type)' },
+    namespace: { short: 'n', value: 'NAME', help: 'send only the alerts of this namespace' },
+    type: {
+      value: 'TYPE',
+      help: 'webhook, ntfy, slack, email, alertmanager or heartbeat (default: by the address)',
+    },
+    severity: { value: 'LEVEL', help: 'lowest severity to send: warning (default) or critical' },
+    mail: { value: 'ADDRESS', repeatable: true, help: 'recipient of the e-mail' },
+    from: { value: 'ADDRESS', help: 'sender of the e-mail (default: the first recipient)' },
+    token: { value: 'TOKEN', help: 'bearer token for the receiver' },
+  },
+  asksPeer: true,
+  examples: [
+    'skein alerts to https://ntfy.example.org/our-cluster',
+    'skein alerts to smtps://robot:PASSWORD@mail.example.org --mail anna@example.org',
+    'skein alerts to https://ntfy.example.org/shop-team -n shop',
+  ],
+  run: async (invocation) => {
+    const { args, terminal, session } = invocation;
+    const [text = '', ...more] = args.positionals;
+    if (more.length > 0 || !URL.canParse(text)) {
+      throw wrongUsage('Specify one URL, such as https://ntfy.example.org/topic.', 'alerts to');
+    }
+    const url = new URL(text);
+    const type = args.text('type') ?? receiverType(url);
+    const name = args.text('name') ?? type;
+    const { data, isSecret } = secretOf(url, type, args.text('token'));
+    const secretName = `alerts-${name}`;
+    url.username = '';
+    url.password = '';
+    const mails = args.texts('mail');
+    const from = args.text('from');
+    const severity = args.text('severity');
+    const namespace = await scopeOf(invocation, 'create', 'alertreceivers');
+    const kind = namespace === undefined ? 'AlertReceiver' : 'NamespaceReceiver';
+    const secret = namespace === undefined ? `kube-system/${secretName}` : secretName;
+    const receiver = {
+      apiVersion: 'skein.dev/v1',
+      kind,
+      metadata: { name },
+      spec: {
+        type,
+        ...(!isSecret && { url: url.href }),
+        ...(data !== undefined && { secret }),
+        ...(severity !== undefined && { severity }),
+        ...(mails.length > 0 && { to: mails }),
+        ...(from !== undefined && { from }),
+      },
+    };
+    const { client } = await session();
+    const path =
+      namespace === undefined
+        ? `${SKEIN_API}/alertreceivers`
+        : pathIn(namespace, 'namespacereceivers');
+    const home = namespace ?? 'kube-system';
+    try {
+      // A dry run comes first, so that a refusal leaves no Secret behind.
+      await client.json({ method: 'POST', path: `${path}?dryRun=All`, body: receiver });
+      if (data !== undefined) {
+        const metadata = { name: secretName, namespace: home };
+        const typed = namespace === undefined ? {} : { type: RECEIVER_SECRET_TYPE };
+        const body = { apiVersion: 'v1', kind: 'Secret', metadata, ...typed, stringData: data };
+        await client.json({
+          method: 'POST',
+          path: `/api/v1/namespaces/${encodeURIComponent(home)}/secrets`,
+          body,
+        });
+      }
+      await client.json({ method: 'POST', path, body: receiver });
+    } catch (error) {
+      if (!isConflict(error) && !isThere(error)) throw error;
+      const removal = namespace === undefined ? `them: skein delete alertreceiver ${name};` : 'it:';
+      const what =
+        namespace === undefined ? `receiver ${name} or its Secret` : `Secret ${secretName}`;
+      throw refused(
+        `The ${what} already exists: choose another --name, or delete ${removal} skein delete secret ${secretName} -n ${home}`,
+      );
+    }
+    terminal.out(
+      `${kind.toLowerCase()}.skein.dev/${name} created${namespace === undefined ? '' : ` for the alerts of namespace ${namespace}`}\n`,
+    );
+    await test(client, name, namespace);
+    terminal.out(`Sent a test notification to ${name}: check that it arrived\n`);
+    return EXIT.done;
+  },
+};
+
+const isThere = (error: unknown): boolean =>
+  (error as { readonly status?: { readonly reason?: string } }).status?.reason === 'AlreadyExists';
+
+export const alertsTestCommand: Command = {
+  name: 'alerts test',
+  summary: 'Send a test notification to an alert receiver',
+  usage: 'NAME',
+  flags: { namespace: { short: 'n', value: 'NAME', help: 'a receiver of this namespace' } },
+  asksPeer: true,
+  examples: ['skein get alertreceivers', 'skein alerts test ntfy'],
+  run: async (invocation) => {
+    const { args, terminal, session } = invocation;
+    const [name, ...more] = args.positionals;
+    if (name === undefined || more.length > 0) {
+      throw wrongUsage(
+        'Specify one receiver: `skein get alertreceivers` lists them.',
+        'alerts test',
+      );
+    }
+    const { client } = await session();
+    await test(client, name, await scopeOf(invocation, 'create', 'alerttests'));
+    terminal.out(`Sent a test notification to ${name}: check that it arrived\n`);
+    return EXIT.done;
+  },
+};

@@ -1,0 +1,121 @@
+// `skein status`: the state of the queried peer, and the addresses at which it serves Services.
+
+import type { Command } from '../../shell/command.ts';
+import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { formatValue, outputFormat } from '../../output/object-output.ts';
+import { formatTable } from '../../output/table.ts';
+
+/** The address of a Service at one peer. */
+export interface Frontend {
+  readonly namespace: string;
+  readonly service: string;
+  readonly portName?: string;
+  readonly port: number;
+  /** HOST:PORT. */
+  readonly address: string;
+  /** The number of ready endpoints. */
+  readonly endpoints: number;
+  /** Ready pods in other zones; absent when there are none. */
+  readonly elsewhere?: number;
+}
+
+/** An object of kind PeerStatus in skein.dev/v1. */
+export interface PeerStatus {
+  readonly status: {
+    readonly peer: string;
+    readonly name: string;
+    readonly zone: string;
+    readonly version: string;
+    readonly role: string;
+    readonly leader?: string;
+    readonly term: number;
+    readonly revision: number;
+    readonly appliedIndex: number;
+    /** Null if the peer has not reached a quorum since it started. */
+    readonly staleMs: number | null;
+    readonly voters: readonly string[];
+    readonly learners: readonly string[];
+    /** The voters and learners that run no pods; absent in answers of older versions. */
+    readonly witnesses?: readonly string[];
+    /** Absent for a witness. */
+    readonly nodeAddress?: string;
+    readonly fullDisks?: readonly string[];
+    readonly fronts: readonly Frontend[];
+  };
+}
+
+export const STATUS_PATH = '/apis/skein.dev/v1/peerstatuses/self';
+
+/** If the data is older than this, its age is shown. */
+const FRESH_MS = 2_000;
+
+function freshness(staleMs: number | null): string {
+  if (staleMs !== null && staleMs <= FRESH_MS) return 'in contact with its zone';
+  const time = staleMs === null ? 'since it started' : `for ${Math.round(staleMs / 1_000)} s`;
+  return `no contact with a quorum ${time}: reads are stale, writes fail`;
+}
+
+/** Only the Raft leader knows all peers with full disks. Nothing is printed if no disk is full. */
+const fullDisksLine = (names: readonly string[]): readonly (readonly [string, string])[] =>
+  names.length === 0 ? [] : [['Full disks', `${[...names].sort().join(', ')}: free some space`]];
+
+/** Formats the status for people. */
+export function statusText({ status }: PeerStatus): string {
+  const { witnesses = [] } = status;
+  const isWitness = witnesses.includes(status.name);
+  const names = (peers: readonly string[]): string =>
+    [...peers]
+      .sort()
+      .map((name) => (witnesses.includes(name) ? `${name} (witness)` : name))
+      .join(', ');
+  const lines: readonly (readonly [string, string])[] = [
+    ['Peer', `${status.name} (${status.peer})`],
+    ['Zone', status.zone],
+    ['Version', status.version],
+    ['Role', isWitness ? `${status.role}, witness` : status.role],
+    ['Leader', status.leader ?? 'none known'],
+    ['Voters', names(status.voters)],
+    ['Learners', names(status.learners) || 'none'],
+    ['Contact', freshness(status.staleMs)],
+    ...fullDisksLine(status.fullDisks ?? []),
+    ['Revision', `${status.revision} (term ${status.term}, applied ${status.appliedIndex})`],
+    ['Node address', status.nodeAddress ?? 'none'],
+  ];
+  const facts = lines.map(([label, value]) => `${`${label}:`.padEnd(15)}${value}\n`).join('');
+  if (isWitness) return `${facts}\nA witness runs no pods and serves no services.\n`;
+  if (status.fronts.length === 0) return `${facts}\nNo services are served here.\n`;
+  const isShared = status.fronts.some(({ elsewhere }) => elsewhere !== undefined);
+  const rows = status.fronts.map((frontend) => [
+    frontend.namespace,
+    frontend.service,
+    frontend.portName === undefined || frontend.portName === ''
+      ? String(frontend.port)
+      : `${frontend.port} (${frontend.portName})`,
+    frontend.address,
+    String(frontend.endpoints),
+    ...(isShared ? [String(frontend.elsewhere ?? 0)] : []),
+  ]);
+  const header = ['NAMESPACE', 'SERVICE', 'PORT', 'ADDRESS', 'ENDPOINTS'];
+  if (isShared) header.push('ELSEWHERE');
+  return `${facts}\nServices served here:\n${formatTable([header, ...rows])}`;
+}
+
+export const statusCommand: Command = {
+  name: 'status',
+  summary: 'Show one peer: role, leader, freshness, services it serves',
+  usage: '',
+  flags: { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } },
+  asksPeer: true,
+  run: async ({ args, terminal, session }) => {
+    const format = outputFormat(args.text('output'), 'status');
+    if (args.positionals.length > 0) {
+      throw wrongUsage('Specify the peer with --peer: `skein status --peer NAME`.', 'status');
+    }
+    const { client } = await session();
+    const status = await client.json<PeerStatus>({ path: STATUS_PATH });
+    terminal.out(
+      format === 'json' || format === 'yaml' ? formatValue(status, format) : statusText(status),
+    );
+    return EXIT.done;
+  },
+};

@@ -1,0 +1,260 @@
+// `skein why`: shows the diagnoser's findings about the cluster, an object or a URL. It also explains where a pod can
+// run, how a Deployment is spread over zones, what the loss of a machine or zone would stop, and whether policies allow a connection.
+
+import { mergeFindings, type FindingObject } from '../../../actors/index.ts';
+import { listFindings } from '../../client/findings.ts';
+import { listEverywhere } from '../../client/own-namespaces.ts';
+import type { Session } from '../../client/session.ts';
+import {
+  elsewhereText,
+  findNamed,
+  requireNamespace,
+  similarText,
+} from '../../objects/bare-names.ts';
+import { findingText } from '../../output/finding-text.ts';
+import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
+import { agoText } from '../../shell/durations.ts';
+import { isForbidden, isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
+import { formatValue, outputFormat } from '../../output/object-output.ts';
+import { formatTable } from '../../output/table.ts';
+import { fullName, pathOf, targetsOf } from '../../client/resources.ts';
+import {
+  EVACUATIONS,
+  replicasText,
+  priceText,
+  type Evacuation,
+} from '../../zones/commands/evacuate.ts';
+import { zoneLossText } from '../why-zone.ts';
+import { fetchForecast, forecastText } from '../../output/forecast-text.ts';
+import { unlessUnavailable } from '../../storage/volume-reports.ts';
+
+const NAME = 'why';
+/** The kinds whose scheduling the resource `explanations` describes. */
+const SCHEDULED = new Set(['pods', 'jobs', 'deployments']);
+
+/** An object of kind Explanation in skein.dev/v1. */
+interface Explanation {
+  readonly status: {
+    readonly summary: string;
+    readonly nodes: readonly {
+      readonly node: string;
+      readonly reason?: string;
+      readonly remedy?: string;
+    }[];
+    /** Present for a Deployment that is spread over zones. */
+    readonly zones?: readonly {
+      readonly zone: string;
+      readonly copies: number;
+      readonly ready: number;
+      readonly isLost?: boolean;
+      readonly price?: number;
+      readonly ifLost: Readonly<Record<string, number>>;
+    }[];
+    readonly events: readonly {
+      readonly time: string;
+      readonly reason?: string;
+      readonly message?: string;
+      readonly count: number;
+    }[];
+  };
+}
+
+function explanationText({ status }: Explanation, hasFindings: boolean, nowMs: number): string {
+  const { summary, nodes, events, zones = [] } = status;
+  const ofNodes = nodes.map(({ node, reason = 'the pod fits', remedy = '' }) => [
+    node,
+    reason,
+    remedy,
+  ]);
+  const ofEvents = events.map(({ time, reason = '', message = '', count }) => [
+    `${agoText(time, nowMs)} ago${count > 1 ? ` (x${count})` : ''}`,
+    reason,
+    message,
+  ]);
+  const ofZones = zones.map(({ zone, copies, ready, price, ifLost }) => [
+    zone,
+    String(copies),
+    String(ready),
+    price === undefined ? '-' : priceText(price),
+    replicasText(ifLost, '+') || '-',
+  ]);
+  const lost = zones.flatMap(({ zone, isLost }) =>
+    isLost === true
+      ? `Zone ${zone} is unreachable or has no quorum, so its pods are not counted.\n`
+      : [],
+  );
+  const zoneHeader = ['ZONE', 'COPIES', 'READY', 'PRICE OF ONE', 'IF IT IS LOST'];
+  // Findings quote the verdicts and the Events that matter.
+  const tables = [
+    ...(ofZones.length === 0 ? [] : [formatTable([zoneHeader, ...ofZones]) + lost.join('')]),
+    ...(ofNodes.length === 0 || hasFindings
+      ? []
+      : [formatTable([['NODE', 'REASON', 'WHAT HELPS'], ...ofNodes])]),
+    ...(ofEvents.length === 0 || hasFindings
+      ? []
+      : [formatTable([['WHEN', 'EVENT', 'MESSAGE'], ...ofEvents])]),
+  ];
+  return [`${summary}\n`, ...tables].join('\n');
+}
+
+const findingsText = (findings: readonly FindingObject[]): string =>
+  findings.map((finding) => findingText(finding, Date.now())).join('\n');
+
+function printFindings(
+  { args, terminal }: Invocation,
+  items: readonly FindingObject[],
+  what: string,
+): void {
+  const format = outputFormat(args.text('output'), NAME);
+  if (format === 'json' || format === 'yaml') {
+    return terminal.out(
+      formatValue({ kind: 'FindingList', apiVersion: 'skein.dev/v1', items }, format),
+    );
+  }
+  const isWell = items.every(({ status }) => status.impact === 'note');
+  terminal.out(
+    [findingsText(items), isWell ? `No problem found ${what}.\n` : ''].filter(Boolean).join('\n'),
+  );
+}
+
+/** Covers all namespaces, unless the user names one or may not see the others. */
+async function whyAnything(invocation: Invocation, url: string | undefined): Promise<void> {
+  const session = await invocation.session();
+  const { client, namespace } = session;
+  const query = url === undefined ? { logs: 'true' } : { about: url, request: 'true' };
+  const list = (within: string): Promise<readonly FindingObject[]> =>
+    listFindings(client, within, query);
+  if (
+    invocation.args.text('namespace') !== undefined &&
+    invocation.args.isSet('all-namespaces') !== true
+  ) {
+    await requireNamespace(client, namespace);
+    return printFindings(invocation, await list(namespace), `in namespace ${namespace}`);
+  }
+  const { items, within } = await listEverywhere(session, list);
+  const where = url === undefined ? `in ${within ?? 'the cluster'}` : 'on this path';
+  printFindings(invocation, within === undefined ? items : mergeFindings(items), where);
+}
+
+/** Turns a bare name into KIND/NAME, and a host with or without a path into a URL. */
+async function qualified(word: string, session: Session): Promise<string> {
+  const [name = '', ...path] = word.split('/');
+  const isKind = (await session.resources()).all.some(({ plural, singular, shortNames, group }) =>
+    [plural, singular, ...shortNames].some(
+      (one) => name === one || (name.startsWith(`${one}.`) && name.endsWith(`.${group}`)),
+    ),
+  );
+  if (path.length > 0 && (isKind || !name.includes('.'))) return word;
+  const [named] = await findNamed(session, name, session.namespace);
+  if (named !== undefined && named.scheme === undefined) return named.target;
+  if (isKind) return word;
+  if (name.includes('.'))
+    return `${(named ?? (await findNamed(session, name, ''))[0])?.scheme ?? 'http'}://${word}`;
+  const hint =
+    (await elsewhereText(session, name)) ||
+    (await similarText(session, name)) ||
+    ' Name other objects as KIND/NAME, such as node/m2.';
+  throw refused(
+    `Namespace ${session.namespace} has no pod, workload or Service ${JSON.stringify(name)}.${hint}`,
+  );
+}
+
+const isUrl = (word: string): boolean => /^https?:\/\//i.test(word);
+
+export const whyCommand: Command = {
+  name: NAME,
+  summary: 'Find out what is wrong with the cluster, an object or a URL, and what to do',
+  usage: '[NAME | KIND/NAME | HOST | URL]',
+  flags: {
+    ...namespaceFlag,
+    'all-namespaces': { short: 'A', help: 'without an object: all namespaces (default)' },
+    from: {
+      value: 'POD',
+      help: 'check network policies for this client: [NAMESPACE/]POD, an address, or `ingress`',
+    },
+    port: { value: 'PORT', help: 'with --from, the port of the pod, such as 80 or 53/UDP' },
+    output: { short: 'o', value: 'FORMAT', help: 'json or yaml' },
+  },
+  asksPeer: true,
+  examples: [
+    'skein why',
+    'skein why https://shop.example.org/cart',
+    'skein why web -n shop',
+    'skein why statefulset/db',
+    'skein why deployment/web -o json',
+    'skein why node/m2',
+    'skein why zone/paris',
+    'skein why pod/web --from shop/cart --port 80',
+  ],
+  run: async (invocation) => {
+    const { args, terminal, session } = invocation;
+    const format = outputFormat(args.text('output'), NAME);
+    const [given, ...names] = args.positionals;
+    if (given !== undefined && !isUrl(given) && args.isSet('all-namespaces') === true) {
+      const hint = await elsewhereText(await session(), (names[0] ?? given).split('/').at(-1)!);
+      throw wrongUsage(`A name cannot be combined with -A: omit one of them.${hint}`, NAME);
+    }
+    const first =
+      given === undefined || isUrl(given) || names.length > 0
+        ? given
+        : await qualified(given, await session());
+    const isGeneral = first === undefined || (isUrl(first) && names.length === 0);
+    if (isGeneral && (args.text('from') ?? args.text('port')) === undefined)
+      return whyAnything(invocation, first);
+    const { client, resources, namespace } = await session();
+    const [target, ...more] = targetsOf(
+      await resources(),
+      first === undefined ? [] : [first, ...names],
+      NAME,
+    );
+    if (target === undefined || target.name === '' || more.length > 0) {
+      throw wrongUsage('Specify one object, such as pod/web, or a URL.', NAME);
+    }
+    const isValue = format === 'json' || format === 'yaml';
+    if (target.resource.plural === 'zones') {
+      const path = `${EVACUATIONS}/${encodeURIComponent(target.name)}`;
+      const loss = await client.json<Evacuation>({ path });
+      if (isValue) return terminal.out(formatValue(loss, format));
+      const forecast = await unlessUnavailable(fetchForecast(client, 'zone', target.name));
+      return terminal.out(zoneLossText(loss, forecast?.claims ?? []));
+    }
+    const name = encodeURIComponent(`${target.resource.plural}.${target.name}`);
+    const query = new URLSearchParams();
+    for (const flag of ['from', 'port'] as const) {
+      const value = args.text(flag);
+      if (value !== undefined) query.set(flag, value);
+    }
+    if (query.has('port') && !query.has('from')) {
+      throw wrongUsage('--port needs --from, the pod that connects.', NAME);
+    }
+    const { resource } = target;
+    const about = { about: `${resource.kind}/${target.name}`, starting: 'true', logs: 'true' };
+    if (!SCHEDULED.has(resource.plural) && !query.has('from')) {
+      await client.json({ path: pathOf(resource, namespace, target.name) });
+      const findings = await listFindings(client, resource.namespaced ? namespace : '', about);
+      printFindings(invocation, findings, `with ${fullName(resource, target.name)}`);
+      const forecast =
+        resource.kind === 'Node' && !isValue
+          ? await unlessUnavailable(fetchForecast(client, 'machine', target.name))
+          : undefined;
+      return forecast && terminal.out(`\n${forecastText(target.name, forecast)}`);
+    }
+    const path = `/apis/skein.dev/v1/namespaces/${namespace}/explanations/${name}?${query.toString()}`;
+    const explanation = await client.json<Explanation>({ path });
+    // Peers of earlier releases have no findings, and roles written for them do not allow any.
+    const findings = query.has('from')
+      ? []
+      : await listFindings(client, namespace, about).catch((error: unknown) => {
+          if (isNotFound(error) || isForbidden(error)) return [];
+          throw error;
+        });
+    const status = { ...explanation.status, ...(findings.length > 0 && { findings }) };
+    const texts = [
+      explanationText(explanation, findings.length > 0, Date.now()),
+      findingsText(findings),
+    ];
+    terminal.out(
+      isValue ? formatValue({ ...explanation, status }, format) : texts.filter(Boolean).join('\n'),
+    );
+  },
+};

@@ -1,0 +1,87 @@
+// `skein upgrade apply`, `cancel` and `local`: install a release on all peers in turn, or on this machine.
+
+import { resolve } from 'node:path';
+import { isSea } from 'node:sea';
+import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
+import { assertServices, readUnit } from '../service/systemd.ts';
+import { unitFlags } from '../service/unit.ts';
+import { parseArguments } from '../../shell/arguments.ts';
+import type { Command } from '../../shell/command.ts';
+import { refused, wrongUsage } from '../../shell/failure.ts';
+import { installCommand } from './install.ts';
+import { ROLLOUT_PATH } from './upgrade.ts';
+
+const apply: Command = {
+  name: 'upgrade apply',
+  summary: 'Install a release on all peers in turn, and roll back a machine on which it fails',
+  usage: 'ARCHIVE…',
+  flags: {
+    ssh: {
+      value: 'PATTERN',
+      help: 'use SSH, with {name} or {address} (default before 0.4.0: root@{address})',
+    },
+  },
+  asksPeer: true,
+  examples: [
+    'skein upgrade apply skein-0.5.0-linux-x64.tar.gz',
+    'skein upgrade apply skein-0.5.0-linux-*.tar.gz --zone all',
+    "skein upgrade apply skein-0.5.0-linux-x64.tar.gz --ssh 'admin@{name}'",
+  ],
+  run: async (invocation) => {
+    const { args } = invocation;
+    if (args.positionals.length === 0)
+      throw wrongUsage('Name a release archive for each architecture.', apply.name);
+    if (!/\{(name|address)\}/.test(args.text('ssh') ?? '{name}'))
+      throw wrongUsage(`--ssh ${args.text('ssh')} has neither {name} nor {address}.`, apply.name);
+    return (await import('../upgrading.ts')).applyUpgrade(invocation);
+  },
+};
+
+const cancel: Command = {
+  name: 'upgrade cancel',
+  summary: 'Give no further peer its turn in the upgrade',
+  usage: '',
+  flags: {},
+  asksPeer: true,
+  run: async ({ terminal, session }) => {
+    await (await session()).client.json({ method: 'DELETE', path: ROLLOUT_PATH });
+    terminal.out(
+      'The upgrade is cancelled. Peers that are installing finish, and upgraded peers keep their release.\n',
+    );
+  },
+};
+
+const local: Command = {
+  name: 'upgrade local',
+  summary: 'Install an executable on this machine, and roll back unless its peer becomes healthy',
+  usage: 'FILE',
+  flags: {
+    detach: { help: 'do not wait for the result' },
+    id: { value: 'ID', hidden: true, help: "the id of the zone's upgrade" },
+    supervise: { hidden: true, help: 'be the supervisor' },
+  },
+  asksPeer: false,
+  run: async ({ args, terminal }) => {
+    assertServices('upgrade', terminal);
+    const unit = readUnit();
+    if (unit === undefined || !isSea())
+      throw refused(
+        'This needs the single executable, on a machine where `skein install` has run.',
+      );
+    const dataDirectory =
+      parseArguments(installCommand, unitFlags(unit)).text('data') ??
+      defaultDataDirectory(terminal);
+    const { awaitUpgrade, beginUpgrade, superviseUpgrade } =
+      await import('../service/supervised-upgrade.ts');
+    if (args.isSet('supervise') === true) return superviseUpgrade(dataDirectory, terminal);
+    if (args.positionals.length !== 1) throw wrongUsage('Name one executable.', local.name);
+    await beginUpgrade(
+      resolve(terminal.directory, args.positionals[0]!),
+      args.text('id') ?? '',
+      dataDirectory,
+    );
+    if (args.isSet('detach') !== true) await awaitUpgrade(dataDirectory);
+  },
+};
+
+export const upgradeApplyCommands: readonly Command[] = [apply, cancel, local];

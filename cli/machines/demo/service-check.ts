@@ -1,0 +1,70 @@
+// Checks that the example answers at every peer and from every pod.
+
+import { text } from 'node:stream/consumers';
+import { setTimeout as delay } from 'node:timers/promises';
+import { sendHttpRequest } from '../../../runtime/index.ts';
+import type { Client } from '../../client/client.ts';
+import { STATUS_PATH, type Frontend, type PeerStatus } from '../../health/commands/status.ts';
+import { refused } from '../../shell/failure.ts';
+
+/** How often the peers are asked again. */
+const POLL_INTERVAL_MS = 100;
+const RESPONSE_TIMEOUT_MS = 2_000;
+
+/** Returns the body of one answer. */
+export async function ask(address: string, timeoutMs = RESPONSE_TIMEOUT_MS): Promise<string> {
+  const options = { agent: false, signal: AbortSignal.timeout(timeoutMs) };
+  return text(await sendHttpRequest(new URL(`http://${address}/`), options));
+}
+
+export interface CheckOptions {
+  readonly timeoutMs: number;
+  readonly interrupted: AbortSignal;
+}
+
+async function repeatUntil<T>(
+  what: string,
+  { timeoutMs, interrupted }: CheckOptions,
+  attempt: () => Promise<T | undefined>,
+): Promise<T> {
+  const until = performance.now() + timeoutMs;
+  let lastError = '';
+  while (performance.now() < until) {
+    if (interrupted.aborted) throw refused('Interrupted.');
+    try {
+      const found = await attempt();
+      if (found !== undefined) return found;
+    } catch (error) {
+      lastError = `: ${(error as Error).message}`;
+    }
+    await delay(POLL_INTERVAL_MS);
+  }
+  throw refused(`Timed out after ${timeoutMs / 1_000} s waiting for ${what}${lastError}.`);
+}
+
+/** The address of the Service at this peer, once the Service has `endpoints` ready endpoints. */
+export const frontendOf = (
+  client: Client,
+  service: string,
+  endpoints: number,
+  options: CheckOptions,
+): Promise<Frontend> =>
+  repeatUntil(`a frontend of ${service} with ${endpoints} endpoints`, options, async () => {
+    const { status } = await client.json<PeerStatus>({ path: STATUS_PATH });
+    return status.fronts.find(
+      (frontend) => frontend.service === service && frontend.endpoints >= endpoints,
+    );
+  });
+
+/** Resolves with one answer from each of `count` pods. */
+export function responsesOf(
+  address: string,
+  count: number,
+  options: CheckOptions,
+): Promise<readonly string[]> {
+  const seen = new Set<string>();
+  return repeatUntil(`answers from ${count} pods at ${address}`, options, async () => {
+    for (let request = 0; request < count; request++) seen.add((await ask(address)).trim());
+    return seen.size >= count ? [...seen].sort() : undefined;
+  });
+}

@@ -1,0 +1,91 @@
+// Works on a peer that is not running, through its data directory and its Raft log.
+
+import { access, readdir, stat } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import type { StateSummary } from '../../../actors/index.ts';
+import type { Survey } from '../../../consensus/index.ts';
+import { createSystemRandom } from '../../../runtime/index.ts';
+import type { FlagDefinitions, Arguments } from '../../shell/flags.ts';
+import { refused } from '../../shell/failure.ts';
+import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
+import type { Terminal } from '../../shell/terminal.ts';
+
+export const dataFlag: FlagDefinitions = {
+  data: { value: 'DIR', help: 'where the peer keeps its data, as given to `skein up`' },
+};
+
+/** The data directory from the flag, or the default data directory. */
+export const dataDirectory = (args: Arguments, terminal: Terminal): string =>
+  resolve(terminal.directory, args.text('data') ?? defaultDataDirectory(terminal));
+
+const logIn = (data: string): string => join(data, 'log');
+
+/** The recovery code is loaded only when needed, since most commands do not use it. */
+const load = async () => ({
+  consensus: await import('../../../consensus/index.ts'),
+  actors: await import('../../../actors/index.ts'),
+});
+
+export interface StoppedPeer {
+  readonly survey: Survey;
+  readonly state: StateSummary;
+  /** When a segment or snapshot last changed, according to the file system; copying the files may have changed it. */
+  readonly changedAt: Date | undefined;
+  readonly epoch: string;
+}
+
+/** Errors: those of surveyLog; refused when the directory does not exist. */
+export async function surveyStopped(data: string): Promise<StoppedPeer> {
+  const { consensus, actors } = await load();
+  return withData(data, async () => {
+    const changedAt = await newestChange(logIn(data));
+    const survey = await consensus.surveyLog(consensus.nodeDisk(), logIn(data));
+    const state = actors.summarizeState(survey.view);
+    return { survey, state, changedAt, epoch: consensus.formatEpoch(survey.epoch) };
+  });
+}
+
+/** Resolves with the new epoch. Errors: those of recoverLog. */
+export async function recoverStopped(data: string): Promise<string> {
+  const { consensus, actors } = await load();
+  const { nodeDisk, recoverLog } = consensus;
+  const also = actors.makeAdministrator;
+  const recovered = await withData(data, () =>
+    recoverLog(nodeDisk(), logIn(data), createSystemRandom(), undefined, also),
+  );
+  return consensus.formatEpoch(recovered.epoch);
+}
+
+/** Errors: those of rejoinLog. */
+export async function rejoinStopped(data: string, force: boolean): Promise<void> {
+  const { consensus } = await load();
+  const disk = consensus.nodeDisk();
+  await withData(data, () =>
+    consensus.rejoinLog(disk, logIn(data), createSystemRandom(), { force }),
+  );
+}
+
+/** A running peer locks its data directory before it opens its Raft log, so this function takes the same lock. */
+async function withData<T>(data: string, work: () => Promise<T>): Promise<T> {
+  try {
+    await access(data);
+  } catch {
+    throw refused(
+      `There is no data directory ${data}: specify the peer's data directory with --data.`,
+    );
+  }
+  const { consensus } = await load();
+  const release = await consensus.nodeDisk().lock(data);
+  try {
+    return await work();
+  } finally {
+    await release();
+  }
+}
+
+async function newestChange(log: string): Promise<Date | undefined> {
+  const names = await readdir(log).catch(() => []);
+  const files = names.filter((name) => name.endsWith('.log') || name.endsWith('.snap'));
+  const times = await Promise.all(files.map(async (name) => (await stat(join(log, name))).mtimeMs));
+  return times.length === 0 ? undefined : new Date(Math.max(...times));
+}

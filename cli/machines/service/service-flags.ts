@@ -1,0 +1,88 @@
+// The flags of the systemd service: its current flags, merged with the flags given to `skein install`. Pure.
+
+import { resolve } from 'node:path';
+import { wrongUsage } from '../../shell/failure.ts';
+import type { Arguments, FlagDefinitions } from '../../shell/flags.ts';
+import { hostFlags } from '../host/host-flags.ts';
+import { restoreFlags } from '../../storage/restore-choice.ts';
+
+export const STATIC_PODS = '/etc/skein/static-pods';
+/** The directory in which device drivers written for a kubelet put their sockets. */
+export const DEVICE_DRIVERS = '/var/lib/kubelet/plugins_registry';
+
+export const installFlags: FlagDefinitions = {
+  ...hostFlags,
+  join: { value: 'ADDRESS', help: 'join the cluster of this peer; the same as ADDRESS' },
+  ...restoreFlags,
+  yes: {
+    help: 'do not ask before --restore, or before replacing a peer without data',
+  },
+  'open-firewall': { help: 'open the peer’s ports in ufw or firewalld without asking' },
+  prepare: { help: 'only install the packages and the container engine, as for a machine image' },
+  unset: { value: 'FLAG', repeatable: true, help: 'remove a flag that the service has' },
+};
+
+/** The flags that apply only to the first start, which joins or restores a cluster. */
+const FIRST_START = ['join', 'token', 'token-file', 'restore', 'passphrase-file', 'yes'];
+const LASTING = Object.keys(hostFlags).filter((name) => !FIRST_START.includes(name));
+const PATHS = [
+  'data',
+  'static-pods',
+  'device-drivers',
+  'cri-socket',
+  'price-file',
+  'log-export',
+  'image-credential-provider-config',
+  'image-credential-provider-bin-dir',
+  'audit-policy',
+  'audit-log',
+  'audit-webhook',
+];
+
+/**
+ * A given flag replaces all earlier values of that flag, and the other flags stay. A peer that is not a member yet
+ * keeps its flags for joining or restoring, unless new ones are given. Throws a usage error.
+ */
+export function mergeFlags(previous: Arguments, given: Arguments, isMember: boolean): Arguments {
+  const isGiven = (name: string): boolean => given.isSet(name) !== undefined;
+  const unset = given.texts('unset').map((name) => name.replace(/^--/, ''));
+  for (const name of unset) {
+    if (isGiven(name)) throw wrongUsage(`Give --${name} or --unset ${name}, not both.`, 'install');
+    if (!LASTING.includes(name) || previous.isSet(name) === undefined) {
+      throw wrongUsage(`The service has no flag --${name} to unset.`, 'install');
+    }
+  }
+  const hasNewStart = isMember || given.positionals.length > 0 || FIRST_START.some(isGiven);
+  const dropsEngine = isGiven('driver') && !given.texts('driver').includes('cri');
+  const isReplaced = (name: string): boolean =>
+    isGiven(name) ||
+    unset.includes(name) ||
+    (hasNewStart && FIRST_START.includes(name)) ||
+    (dropsEngine && name === 'cri-socket');
+  const source = (name: string): Arguments => (isReplaced(name) ? given : previous);
+  return {
+    ...given,
+    text: (name) => source(name).text(name),
+    texts: (name) => source(name).texts(name),
+    isSet: (name) => source(name).isSet(name),
+    count: (name) => source(name).count(name),
+  };
+}
+
+/** The flags for every start. They name all directories explicitly, so that the systemd unit documents them. */
+export function lastingFlags(args: Arguments, directory: string, data: string): readonly string[] {
+  const hasNode = args.isSet('witness') !== true;
+  const defaults = {
+    data,
+    ...(hasNode && { 'static-pods': STATIC_PODS, 'device-drivers': DEVICE_DRIVERS }),
+  };
+  const unset = Object.entries(defaults).filter(([name]) => args.isSet(name) === undefined);
+  const given = LASTING.flatMap((name) => {
+    if (hostFlags[name]!.value === undefined) return args.isSet(name) === true ? [`--${name}`] : [];
+    const isPath = (text: string): boolean => PATHS.includes(name) && text !== '-';
+    return args
+      .texts(name)
+      .map((text) => `--${name}=${isPath(text) ? resolve(directory, text) : text}`);
+  });
+  return [...unset.map(([name, path]) => `--${name}=${path}`), ...given];
+}

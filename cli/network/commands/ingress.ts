@@ -1,0 +1,69 @@
+// `skein ingress`: shows and changes the zone's ingress settings, which have the keys of ingress-nginx's ConfigMap.
+
+import { formatValue, outputFormat } from '../../output/object-output.ts';
+import { formatTable } from '../../output/table.ts';
+import type { Command } from '../../shell/command.ts';
+import { wrongUsage } from '../../shell/failure.ts';
+
+const NAME = 'ingress';
+const PATH = '/apis/skein.dev/v1/ingresssettings';
+
+type Values = Readonly<Record<string, string>>;
+
+/** An object of kind IngressSetting in skein.dev/v1. */
+interface IngressSetting {
+  readonly spec: { readonly config: Values };
+  readonly status: { readonly withoutEffect: Values };
+}
+
+function settingsText({ spec, status }: IngressSetting): string {
+  const rows = Object.entries(spec.config).map(([key, value]) => {
+    const why = status.withoutEffect[key];
+    return [key, value.replace(/\s+/g, ' '), why === undefined ? '' : `no effect: ${why}`];
+  });
+  return rows.length === 0
+    ? 'All ingress settings have their defaults.\n'
+    : formatTable([['SETTING', 'VALUE', 'NOTE'], ...rows]);
+}
+
+function parseAssignment(text: string): readonly [string, string] {
+  const [key = '', value] = text.split(/=(.*)/s);
+  if (value === undefined) throw wrongUsage(`"${text}" does not have the form KEY=VALUE.`, NAME);
+  return [key, value];
+}
+
+export const ingressCommand: Command = {
+  name: NAME,
+  summary: 'Show or change the settings of the ingress proxies',
+  usage: '[set KEY=VALUE... | unset KEY... | import NAMESPACE/CONFIGMAP]',
+  flags: { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } },
+  asksPeer: true,
+  examples: [
+    'skein ingress',
+    'skein ingress set use-forwarded-headers=true proxy-real-ip-cidr=192.0.2.0/24',
+    'skein ingress unset use-forwarded-headers',
+    'skein ingress import ingress-nginx/ingress-nginx-controller',
+  ],
+  run: async ({ args, terminal, session }) => {
+    const format = outputFormat(args.text('output'), NAME);
+    const [verb, ...words] = args.positionals;
+    const [, namespace, name] = /^([a-z\d-]+)\/([a-z\d.-]+)$/.exec(words.join(' ')) ?? [];
+    const isChange = (verb === 'set' || verb === 'unset') && words.length > 0;
+    if (verb !== undefined && !isChange && (verb !== 'import' || name === undefined)) {
+      throw wrongUsage('Use set KEY=VALUE, unset KEY, or import NAMESPACE/CONFIGMAP.', NAME);
+    }
+    const changes = words.map((word) => (verb === 'set' ? parseAssignment(word) : [word, null]));
+    const { client } = await session();
+    const source = { path: `/api/v1/namespaces/${namespace}/configmaps/${name}` };
+    const config: unknown =
+      verb === 'import'
+        ? ((await client.json<{ readonly data?: Values }>(source)).data ?? {})
+        : Object.fromEntries(changes);
+    const body = { apiVersion: 'skein.dev/v1', kind: 'IngressSetting', spec: { config } };
+    const settings = await client.json<IngressSetting>(
+      verb === undefined ? { path: `${PATH}/zone` } : { method: 'POST', path: PATH, body },
+    );
+    if (format === 'json' || format === 'yaml') return terminal.out(formatValue(settings, format));
+    terminal.out(settingsText(settings));
+  },
+};

@@ -1,0 +1,193 @@
+// `skein delete`: deletes objects from a file, by name or by labels, and waits until they are gone.
+
+import { filedObjects } from '../apply/filed-objects.ts';
+import type { Command, Invocation } from '../../shell/command.ts';
+import { eachOf, namespaceFlag, selectorFlag } from '../../shell/command.ts';
+import { delay } from '../../client/command-ports.ts';
+import type { Client } from '../../client/client.ts';
+import { asFailure, isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
+import { fullName, pathOf, targetsOf, type Resource } from '../../client/resources.ts';
+import {
+  deletionObstacle,
+  waitUntil,
+  withQuery,
+  type ApiList,
+  type ApiObject,
+} from '../../client/watch.ts';
+import { findOriginal } from '../../client/zones/original-object.ts';
+import { parseSeconds } from '../../shell/durations.ts';
+import { fileFlags } from './apply.ts';
+
+/** The time limit without --timeout, longer than common grace periods. */
+const WAIT_LIMIT_SECONDS = 3_600;
+const POLL_INTERVAL_MS = 500;
+/**
+ * The propagation policies. Background, the default of Kubernetes' clients, deletes owners first and dependents
+ * afterwards.
+ */
+const PROPAGATION = ['background', 'foreground', 'orphan'];
+
+interface DeleteTarget {
+  readonly resource: Resource;
+  readonly namespace: string;
+  readonly name: string;
+}
+
+async function byFile(invocation: Invocation): Promise<readonly DeleteTarget[]> {
+  const placed = await filedObjects(invocation);
+  return placed.map((one) => ({ ...one, name: one.manifest.name }));
+}
+
+async function byWords(invocation: Invocation): Promise<readonly DeleteTarget[]> {
+  const { args } = invocation;
+  const { client, resources, namespace } = await invocation.session();
+  const targets = targetsOf(await resources(), args.positionals, 'delete');
+  const isAll = args.isSet('all') === true;
+  const labelSelector = args.text('selector');
+  const doomed: DeleteTarget[] = [];
+  for (const { resource, name } of targets) {
+    if (name !== '') doomed.push({ resource, namespace, name });
+    else if (!isAll && labelSelector === undefined) {
+      throw wrongUsage(
+        `Specify ${resource.plural} by name, with -l SELECTOR, or with --all.`,
+        'delete',
+      );
+    } else {
+      const path = withQuery(pathOf(resource, namespace), { labelSelector });
+      const { items } = await client.json<ApiList>({ path });
+      doomed.push(
+        ...items.map(({ metadata }) => ({ resource, namespace, name: metadata?.name ?? '' })),
+      );
+    }
+  }
+  return doomed;
+}
+
+function bodyOf({ args }: Invocation): Readonly<Record<string, unknown>> {
+  const grace = args.isSet('now') === true ? 1 : args.count('grace-period');
+  if (args.isSet('now') === true && args.text('grace-period') !== undefined) {
+    throw wrongUsage('Give --now or --grace-period, not both.', 'delete');
+  }
+  const cascade = args.text('cascade') ?? 'background';
+  if (!PROPAGATION.includes(cascade)) {
+    throw wrongUsage(`--cascade=${cascade} is not one of ${PROPAGATION.join(', ')}.`, 'delete');
+  }
+  return {
+    apiVersion: 'v1',
+    kind: 'DeleteOptions',
+    propagationPolicy: cascade[0]!.toUpperCase() + cascade.slice(1),
+    ...(grace === undefined ? {} : { gracePeriodSeconds: grace }),
+  };
+}
+
+function waitSeconds({ args }: Invocation): number {
+  const timeout = args.text('timeout');
+  if (timeout === undefined || timeout === '0s' || timeout === '0') return WAIT_LIMIT_SECONDS;
+  const seconds = parseSeconds(timeout);
+  if (seconds !== undefined) return seconds;
+  throw wrongUsage(`--timeout ${JSON.stringify(timeout)} is not a time such as 30s.`, 'delete');
+}
+
+/** The uid of the object to delete, to distinguish it from a new one. A claim may exist only in its primary zone. */
+async function uidOf(invocation: Invocation, doomed: DeleteTarget): Promise<string | undefined> {
+  const { client } = await invocation.session();
+  const path = pathOf(doomed.resource, doomed.namespace, doomed.name);
+  const found = await client.json<ApiObject>({ path }).catch((error: unknown) => {
+    if (!isNotFound(error)) throw error;
+  });
+  return found?.metadata?.uid;
+}
+
+interface Deletion extends DeleteTarget {
+  readonly uid: string | undefined;
+  /** The response to the request: the object, if it still existed then. */
+  readonly response: ApiObject;
+}
+
+/**
+ * Waits until the object is gone in the zone that performed the deletion. A mirror is removed as soon as the deletion
+ * begins, and a StatefulSet's claim may exist only in its primary zone.
+ */
+async function awaitOriginalGone(
+  client: Client,
+  { resource, namespace, name, response }: Deletion,
+  { untilMs, interrupted }: { readonly untilMs: number; readonly interrupted: AbortSignal },
+): Promise<void> {
+  const { creationTimestamp, deletionTimestamp, finalizers = [] } = response.metadata ?? {};
+  const isHeld = finalizers.length > 0 || resource.kind === 'Namespace';
+  if (deletionTimestamp === undefined || !isHeld) return;
+  const findObstacle = (): Promise<string | undefined> =>
+    findOriginal(client, pathOf(resource, namespace, name)).then(
+      (found) => {
+        const isSame =
+          found?.metadata?.creationTimestamp === creationTimestamp &&
+          found?.metadata?.deletionTimestamp === deletionTimestamp;
+        return isSame ? deletionObstacle(found) : undefined;
+      },
+      (error: unknown) => asFailure(error).message,
+    );
+  const what = `${fullName(resource, name)} to be gone`;
+  for (let why = await findObstacle(); why !== undefined; why = await findObstacle()) {
+    if (client.clock.monotonicMs() > untilMs)
+      throw refused(`Timed out waiting for ${what}. ${why}`);
+    client.note(`Waiting for ${what}. ${why}`);
+    await delay(client.clock, POLL_INTERVAL_MS, interrupted);
+  }
+}
+
+export const deleteCommand: Command = {
+  name: 'delete',
+  summary: 'Delete objects and wait until they are gone',
+  usage: '-f FILE | KIND NAME… | KIND -l SELECTOR',
+  flags: {
+    ...fileFlags,
+    ...namespaceFlag,
+    ...selectorFlag,
+    all: { help: 'all objects of the kind in the namespace' },
+    wait: { help: 'wait until they are gone (default; --wait=false does not)' },
+    timeout: { value: 'TIME', help: 'how long to wait: 30s, 5m' },
+    'grace-period': { value: 'SECONDS', help: 'termination grace period of pods' },
+    now: { help: 'use a grace period of 1 second' },
+    cascade: { value: 'HOW', help: 'background, foreground or orphan' },
+    'ignore-not-found': { help: 'treat a missing object as deleted' },
+  },
+  asksPeer: true,
+  examples: ['skein delete -f examples/hello.yaml', 'skein delete pod hello-1 --now'],
+  run: async (invocation) => {
+    const { args, terminal } = invocation;
+    const isByFile = args.texts('filename').length > 0;
+    if (isByFile && args.positionals.length > 0) {
+      throw wrongUsage('Give -f FILE or KIND NAME, not both.', 'delete');
+    }
+    const body = bodyOf(invocation);
+    const timeoutSeconds = waitSeconds(invocation);
+    const { client } = await invocation.session();
+    const all = isByFile ? await byFile(invocation) : await byWords(invocation);
+    if (all.length === 0 && !isByFile) terminal.err('No resources found\n');
+    const waiting: Deletion[] = [];
+    await eachOf(invocation, all, async (doomed) => {
+      const { resource, namespace, name } = doomed;
+      try {
+        const uid = await uidOf(invocation, doomed);
+        const path = pathOf(resource, namespace, name);
+        const response = await client.json<ApiObject>({ method: 'DELETE', path, body });
+        const shown = fullName(resource, name).replace('/', ' "');
+        terminal.out(`${shown}" deleted\n`);
+        waiting.push({ ...doomed, uid, response });
+      } catch (error) {
+        if (!isNotFound(error) || args.isSet('ignore-not-found') !== true) throw error;
+      }
+    });
+    const until = client.clock.monotonicMs() + timeoutSeconds * 1_000;
+    for (const one of args.isSet('wait') === false ? [] : waiting) {
+      const timeoutMs = Math.max(1_000, Math.round(until - client.clock.monotonicMs()));
+      await waitUntil(
+        client,
+        { ...one, timeoutMs, interrupted: terminal.interrupted },
+        (object) => object === undefined || object.metadata?.uid !== one.uid,
+        `${fullName(one.resource, one.name)} to be gone`,
+      );
+      await awaitOriginalGone(client, one, { untilMs: until, interrupted: terminal.interrupted });
+    }
+  },
+};

@@ -1,0 +1,179 @@
+// `skein backup schedule`: sets, shows or removes the schedule of automatic backups.
+
+import type { Client } from '../../client/client.ts';
+import type { Command, Invocation } from '../../shell/command.ts';
+import { parseSeconds } from '../../shell/durations.ts';
+import { isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
+import { givenPassphrase, passphraseFlag } from '../passphrase.ts';
+import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';
+import { volumeReports } from '../volume-reports.ts';
+
+const NAME = 'backup schedule';
+const PATH = '/apis/skein.dev/v1/backupschedules';
+const DAY = '24h';
+const KEPT = 14;
+/** The format level from which a schedule may include volumes. */
+const VOLUMES_LEVEL = 3;
+
+interface Schedule {
+  readonly spec: {
+    readonly to: string;
+    readonly everySeconds: number;
+    readonly atSeconds: number;
+    readonly keep: number;
+    readonly volumes?: boolean;
+    readonly freeze?: boolean;
+  };
+  readonly status: {
+    readonly madeAt?: string;
+    readonly name?: string;
+    readonly failedAt?: string;
+    readonly why?: string;
+    readonly by?: string;
+    readonly gaps?: readonly { readonly message: string }[];
+  };
+}
+
+const clockText = (seconds: number): string =>
+  new Date(seconds * 1_000).toISOString().slice(11, 16);
+
+function settingsText({ spec }: Schedule): string {
+  const { to, everySeconds, atSeconds, keep, volumes, freeze } = spec;
+  const every =
+    everySeconds % 3_600 === 0
+      ? `${everySeconds / 3_600} h`
+      : `${Number((everySeconds / 60).toFixed(1))} min`;
+  const withVolumes = volumes ? `, with volumes${freeze ? ' and frozen pods' : ''}` : '';
+  return `Every ${every}, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}; ${keep} ${keep === 1 ? 'is' : 'are'} kept.\n`;
+}
+
+function scheduleText(found: Schedule): string {
+  const { madeAt, name, failedAt, why, by, gaps = [] } = found.status;
+  return [
+    settingsText(found),
+    madeAt === undefined
+      ? 'No backup has been made yet.\n'
+      : `Last: ${name} at ${madeAt}, by ${by}.\n`,
+    ...gaps.map(({ message }) => `Incomplete: it ${message}.\n`),
+    failedAt === undefined ? '' : `Failed at ${failedAt} on ${by}: ${why}\n`,
+  ].join('');
+}
+
+function parseTime(text: string): number {
+  const [, hours, minutes] = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(text) ?? [];
+  if (hours !== undefined) return Number(hours) * 3_600 + Number(minutes) * 60;
+  throw wrongUsage(`--at ${JSON.stringify(text)} is not a time such as 03:00.`, NAME);
+}
+
+/** Checks the format level, because a peer of 0.2.0 would drop the volumes field and still accept the schedule. */
+async function assertVolumesLevel(client: Client): Promise<void> {
+  const { status } = await client.json<{ readonly status: { readonly level: number } }>({
+    path: '/apis/skein.dev/v1/upgrades/self',
+  });
+  if (status.level >= VOLUMES_LEVEL) return;
+  throw refused(
+    `--volumes needs format level ${VOLUMES_LEVEL}, and the cluster has level ${status.level}: upgrade all peers, then run skein upgrade finish. The schedule was not changed.`,
+  );
+}
+
+/** Names the claims whose data is in another zone. */
+async function unsavedText(client: Client): Promise<string> {
+  const reports = await volumeReports(client, '').catch(() => []);
+  return reports
+    .filter(({ status }) => status.otherZone !== undefined)
+    .map(
+      ({ metadata, status }) =>
+        `Warning: this schedule does not save claim ${metadata.namespace}/${metadata.name}, whose data is in zone ${status.otherZone}. That zone needs a schedule of its own.\n`,
+    )
+    .join('');
+}
+
+async function set({ args, terminal, session }: Invocation, to: string): Promise<void> {
+  const every = args.text('every') ?? DAY;
+  const everySeconds = parseSeconds(every);
+  if (everySeconds === undefined) {
+    throw wrongUsage(`--every ${JSON.stringify(every)} is not a time such as 6h or 7d.`, NAME);
+  }
+  const atSeconds = parseTime(args.text('at') ?? '00:00');
+  const { lockFor, newPassphrase } = await import('../../../actors/index.ts');
+  const given = await givenPassphrase(args, terminal);
+  const passphrase = given ?? newPassphrase();
+  const secret = args.text('secret');
+  const spec = {
+    to,
+    everySeconds,
+    atSeconds,
+    keep: args.count('keep') ?? KEPT,
+    lock: await lockFor(passphrase),
+    ...(secret === undefined ? {} : { secret }),
+    ...(args.isSet('volumes') === true && { volumes: true }),
+    ...(args.isSet('freeze') === true && { freeze: true }),
+  };
+  const { client } = await session();
+  if (spec.volumes === true) await assertVolumesLevel(client);
+  const body = { apiVersion: 'skein.dev/v1', kind: 'BackupSchedule', spec };
+  const { items: [replaced] = [] } = await client
+    .json<{ readonly items?: readonly Schedule[] }>({ path: PATH })
+    .catch(() => ({ items: [] }));
+  await client.json({ method: 'POST', path: PATH, body });
+  if (replaced !== undefined) terminal.err(`This replaces the schedule: ${settingsText(replaced)}`);
+  if (replaced !== undefined && given === undefined)
+    terminal.err(
+      'Warning: the existing backups need the earlier passphrase, so keep that one too. --passphrase-file sets a schedule with a passphrase that you have.\n',
+    );
+  terminal.err('The first backup starts now. `skein doctor` reports failed and overdue backups.\n');
+  if (spec.volumes === true) terminal.err(await unsavedText(client));
+  if (given !== undefined) return;
+  terminal.err(
+    'The backups can only be decrypted with this passphrase, and it cannot be recovered: store it outside the cluster.\n',
+  );
+  terminal.out(`${passphrase}\n`);
+}
+
+async function schedule(invocation: Invocation): Promise<void> {
+  const { args, terminal, session } = invocation;
+  const [to, ...more] = args.positionals;
+  const isEnd = args.isSet('off') === true;
+  if (more.length > 0 || (isEnd && to !== undefined)) {
+    throw wrongUsage('Specify one directory or bucket, or --off.', NAME);
+  }
+  assertFreezeHasVolumes(args, NAME);
+  if (to !== undefined) return set(invocation, to);
+  if (args.isSet('volumes') === true) {
+    throw wrongUsage('--volumes needs the directory or bucket of the schedule.', NAME);
+  }
+  const { client } = await session();
+  try {
+    const method = isEnd ? 'DELETE' : 'GET';
+    const found = await client.json<Schedule>({ method, path: `${PATH}/zone` });
+    terminal.out(
+      isEnd ? 'The schedule was removed. Existing backups are kept.\n' : scheduleText(found),
+    );
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+    terminal.out('No backups are scheduled.\n');
+  }
+}
+
+export const backupScheduleCommand: Command = {
+  name: NAME,
+  summary: 'Schedule regular backups, or show the schedule and its status',
+  usage: '[/DIRECTORY | s3://BUCKET/PREFIX]',
+  flags: {
+    every: { value: 'TIME', help: `from 5m to 31d, such as 6h (default: ${DAY})` },
+    at: { value: 'HH:MM', help: 'when, in UTC (default: 00:00)' },
+    keep: { value: 'N', help: `how many are kept (default: ${KEPT})` },
+    secret: { value: 'NS/NAME', help: 'the Secret with the keys of the bucket' },
+    ...volumeFlags,
+    off: { help: 'remove the schedule' },
+    ...passphraseFlag,
+  },
+  asksPeer: true,
+  examples: [
+    'skein backup schedule /mnt/backups --at 03:00 > passphrase',
+    'skein backup schedule s3://backups/skein --secret kube-system/bucket --every 6h',
+    'skein backup schedule /mnt/backups --volumes --freeze --passphrase-file passphrase',
+    'skein backup schedule',
+  ],
+  run: schedule,
+};

@@ -1,0 +1,53 @@
+// `skein exec POD -- CMD…`: runs a command in a container and exits with that command's code.
+
+import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
+import { wrongUsage } from '../../shell/failure.ts';
+import { joinTerminal } from '../../client/streams/joined-terminal.ts';
+import { findPods } from '../../objects/pod-choice.ts';
+import { pathOf } from '../../client/resources.ts';
+
+function wordsOf({ args }: Invocation): {
+  readonly target: string;
+  readonly words: readonly string[];
+} {
+  const [target, ...before] = args.positionals;
+  if (target === undefined) throw wrongUsage('Specify a pod: POD -- COMMAND.', 'exec');
+  if (before.length > 0) {
+    throw wrongUsage(
+      `Put -- before the command: skein exec ${target} -- ${before.join(' ')}`,
+      'exec',
+    );
+  }
+  if (args.rest.length === 0) throw wrongUsage('Specify a command after --.', 'exec');
+  return { target, words: args.rest };
+}
+
+export const execCommand: Command = {
+  name: 'exec',
+  summary: 'Run a command in a container',
+  usage: 'NAME | HOST | KIND/NAME -- COMMAND…',
+  flags: {
+    container: { short: 'c', value: 'NAME', help: 'which container, when there are several' },
+    stdin: { short: 'i', help: 'pass standard input to the command' },
+    tty: { short: 't', help: 'allocate a terminal' },
+    ...namespaceFlag,
+  },
+  asksPeer: true,
+  examples: ['skein exec web-0 -- env', 'skein exec -it deploy/hello -- sh'],
+  run: async (invocation) => {
+    const { args, terminal } = invocation;
+    const { target, words } = wordsOf(invocation);
+    const session = await invocation.session();
+    const [pod] = await findPods(session, target, undefined);
+    const { name = '', namespace = '' } = pod!.metadata ?? {};
+    const stdin = args.isSet('stdin') === true;
+    const isTerminal = args.isSet('tty') === true && terminal.isInteractive;
+    if (args.isSet('tty') === true && !isTerminal) {
+      terminal.err('Standard input is not a terminal; continuing without a TTY.\n');
+    }
+    const resources = await session.resources();
+    const path = pathOf(resources.named('pods'), namespace, name, 'exec');
+    const wants = { container: args.text('container'), stdin, tty: isTerminal };
+    return joinTerminal(session.client.peer(), terminal, path, words, wants);
+  },
+};

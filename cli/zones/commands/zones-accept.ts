@@ -1,0 +1,32 @@
+// `skein zones accept`: deletes mirrored objects that no longer exist in the namespace's home zone.
+
+import type { Command } from '../../shell/command.ts';
+import { EXIT, wrongUsage } from '../../shell/failure.ts';
+
+export const zonesAcceptCommand: Command = {
+  name: 'zones accept',
+  summary: 'Delete mirrored objects that no longer exist in their home zone',
+  usage: 'NAMESPACE',
+  flags: {},
+  asksPeer: true,
+  examples: ['skein zones accept shop'],
+  run: async ({ args, terminal, session }) => {
+    const [name, ...more] = args.positionals;
+    if (name === undefined || more.length > 0) {
+      throw wrongUsage(
+        'Specify one namespace, and run the command against a zone that mirrors it.',
+        'zones accept',
+      );
+    }
+    const { client } = await session();
+    await client.json({
+      method: 'POST',
+      path: '/apis/skein.dev/v1/acceptances',
+      body: { apiVersion: 'skein.dev/v1', kind: 'Acceptance', metadata: { name } },
+    });
+    terminal.out(
+      `${name}: this zone accepts the state of the home zone; mirrored objects that no longer exist there are deleted\n`,
+    );
+    return EXIT.done;
+  },
+};

@@ -1,0 +1,97 @@
+// `skein zones allow`: gives the administrators of other zones a role in this whole zone, or takes it away.
+
+import type { Client } from '../../client/client.ts';
+import { knownZones } from '../../client/zones/zone-choice.ts';
+import type { Command } from '../../shell/command.ts';
+import { isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
+
+const NAME = 'zones allow';
+const GROUP = 'rbac.authorization.k8s.io';
+const READER = 'skein:zone-reader';
+const ROLES = ['view', READER, 'cluster-admin'];
+
+const read = (group: string, resources: string) => ({
+  apiGroups: [group],
+  resources: resources.split(' '),
+  verbs: ['get', 'list', 'watch'],
+});
+
+/** What `view` lacks for a look at the whole zone. It includes no Secrets, tokens or alert receivers. */
+const READER_RULES = [
+  read('', 'nodes persistentvolumes'),
+  read('apiextensions.k8s.io', 'customresourcedefinitions'),
+  read('networking.k8s.io', 'ingressclasses'),
+  read('storage.k8s.io', 'storageclasses'),
+  read('skein.dev', 'allocations diagnoses images lossforecasts networks peers peerstatuses zones'),
+  { nonResourceURLs: ['/metrics'], verbs: ['get'] },
+];
+
+const pathOf = (kind: string, name: string): string =>
+  `/apis/${GROUP}/v1/${kind.toLowerCase()}s/${encodeURIComponent(name)}`;
+
+const apply = (client: Client, kind: string, name: string, fields: object): Promise<unknown> =>
+  client.json({
+    method: 'PATCH',
+    path: `${pathOf(kind, name)}?fieldManager=skein&force=true`,
+    contentType: 'application/apply-patch+yaml',
+    body: { apiVersion: `${GROUP}/v1`, kind, metadata: { name }, ...fields },
+  });
+
+/** Leaves the zone's administrators with exactly these of the roles that this command manages. */
+async function bind(client: Client, zone: string, roles: readonly string[]): Promise<void> {
+  for (const role of ROLES) {
+    const kind = 'ClusterRoleBinding';
+    const name = `skein:zone:${zone}:${role.replace('skein:', '')}`;
+    if (roles.includes(role)) {
+      await apply(client, kind, name, {
+        roleRef: { apiGroup: GROUP, kind: 'ClusterRole', name: role },
+        subjects: [{ apiGroup: GROUP, kind: 'Group', name: `zone:${zone}:system:masters` }],
+      });
+    } else {
+      await client.json({ method: 'DELETE', path: pathOf(kind, name) }).catch((error: unknown) => {
+        if (!isNotFound(error)) throw error;
+      });
+    }
+  }
+}
+
+export const zonesAllowCommand: Command = {
+  name: NAME,
+  summary: "Let other zones' administrators read this whole zone",
+  usage: 'ZONE…',
+  flags: {
+    admin: { help: 'let them do everything here, as `apply --zone all` needs' },
+    revoke: { help: 'take away what this command has allowed' },
+  },
+  asksPeer: true,
+  examples: ['skein zones allow paris', 'skein zones allow paris --revoke'],
+  run: async ({ args, terminal, session }) => {
+    const isAdmin = args.isSet('admin') === true;
+    const isRevoked = args.isSet('revoke') === true;
+    if (args.positionals.length === 0) {
+      throw wrongUsage('Specify the zones whose administrators get access to this zone.', NAME);
+    }
+    if (isAdmin && isRevoked) throw wrongUsage('Give --admin or --revoke, not both.', NAME);
+    const { client } = await session();
+    const zones = await knownZones(client);
+    const others = zones.flatMap(({ metadata, spec }) => (spec?.serverName ? metadata.name : []));
+    const stranger = args.positionals.find((zone) => !others.includes(zone));
+    // The rights of a zone that was removed can still be revoked.
+    if (stranger !== undefined && !isRevoked) {
+      throw refused(
+        `${JSON.stringify(stranger)} is not another zone (${others.join(', ') || 'there is none'}). ` +
+          'Run this command in the zone that gives access, and name the zone that gets it.',
+      );
+    }
+    const [roles, outcome] = isRevoked
+      ? [[], 'have only the roles that were bound otherwise, as in spread namespaces']
+      : isAdmin
+        ? [['cluster-admin'], 'may do everything in this zone']
+        : [['view', READER], 'may read this zone, including logs but not Secrets'];
+    if (roles.includes(READER)) await apply(client, 'ClusterRole', READER, { rules: READER_RULES });
+    for (const zone of args.positionals) {
+      await bind(client, zone, roles);
+      terminal.out(`The administrators of zone ${zone} ${outcome}.\n`);
+    }
+  },
+};

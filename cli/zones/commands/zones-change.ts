@@ -1,0 +1,75 @@
+// `skein zones remove` removes a lost zone; `skein zones recover` continues without the votes of lost zones.
+
+import type { Client } from '../../client/client.ts';
+import { handOverImages, leaveDataFlag } from '../../images/image-handover.ts';
+import type { Command } from '../../shell/command.ts';
+import { EXIT, wrongUsage } from '../../shell/failure.ts';
+
+/** An object of kind ZoneChange in skein.dev/v1. */
+interface ZoneChange {
+  readonly status: { readonly voters: readonly string[]; readonly zones: readonly string[] };
+}
+
+export async function changeZones(
+  client: Client,
+  spec: { readonly remove: string } | { readonly recover: true },
+): Promise<ZoneChange['status']> {
+  const { status } = await client.json<ZoneChange>({
+    method: 'POST',
+    path: '/apis/skein.dev/v1/zonechanges',
+    body: { apiVersion: 'skein.dev/v1', kind: 'ZoneChange', spec },
+  });
+  return status;
+}
+
+export const zonesRemoveCommand: Command = {
+  name: 'zones remove',
+  summary: 'Remove a permanently lost zone, by vote of the other zones',
+  usage: 'ZONE',
+  flags: leaveDataFlag,
+  asksPeer: true,
+  examples: ['skein zones remove paris'],
+  run: async (invocation) => {
+    const { args, terminal } = invocation;
+    const [zone, ...more] = args.positionals;
+    if (zone === undefined || more.length > 0) {
+      throw wrongUsage('Specify one zone: `skein zones` lists them.', 'zones remove');
+    }
+    await handOverImages(invocation, { zone }, args.isSet('leave-data') === true);
+    const { zones } = await changeZones((await invocation.session()).client, { remove: zone });
+    terminal.out(`${zone} removed, zones now: ${zones.join(', ')}\n`);
+    terminal.err(
+      'If the zone returns, its pods keep running, and it needs a new token to rejoin.\n',
+    );
+    return EXIT.done;
+  },
+};
+
+export const zonesRecoverCommand: Command = {
+  name: 'zones recover',
+  summary: 'Continue with this zone’s vote when most voting zones are permanently lost',
+  usage: '--yes',
+  flags: { yes: { help: 'confirm that these zones will not return with their data' } },
+  asksPeer: true,
+  examples: ['skein zones recover --yes'],
+  run: async (invocation) => {
+    const { args, terminal } = invocation;
+    if (args.positionals.length > 0 || args.isSet('yes') !== true) {
+      const sentence =
+        'This makes this zone the only voting zone. Zones that were only partitioned will diverge from it. ' +
+        'If most voting zones are permanently lost, confirm with --yes.';
+      throw wrongUsage(sentence, 'zones recover');
+    }
+    const { voters, zones } = await changeZones((await invocation.session()).client, {
+      recover: true,
+    });
+    const lost = zones.filter((zone) => !voters.includes(zone));
+    terminal.out(`${voters.join()} is now the only voting zone\n`);
+    if (lost.length > 0) {
+      terminal.err(
+        `Still listed: ${lost.join(', ')}. Remove lost zones with: skein zones remove ZONE\n`,
+      );
+    }
+    return EXIT.done;
+  },
+};

@@ -1,0 +1,50 @@
+// `skein zones join`: federates a running cluster with the zone of another peer.
+
+import type { Command } from '../../shell/command.ts';
+import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
+import { readToken } from '../../machines/host/host-flags.ts';
+
+export const zonesJoinCommand: Command = {
+  name: 'zones join',
+  summary: 'Federate this cluster with another zone',
+  usage: 'ADDRESS --token TOKEN [--as NAME]',
+  flags: {
+    token: {
+      value: 'TOKEN',
+      help: 'from `skein token create --new-zone NAME` there; - reads standard input',
+    },
+    'token-file': { value: 'FILE', help: 'the file that holds the token' },
+    as: {
+      value: 'NAME',
+      help: 'the name of this zone among the others (default: that of the token)',
+    },
+  },
+  asksPeer: true,
+  examples: ['skein zones join paris.example.com --token-file token'],
+  run: async ({ args, terminal, session }) => {
+    const [address, ...more] = args.positionals;
+    if (address === undefined || more.length > 0) {
+      throw wrongUsage('Specify the address of one peer of the other zone.', 'zones join');
+    }
+    const token = await readToken(args, terminal);
+    if (token === undefined) {
+      const sentence =
+        'Specify a token: `skein token create --new-zone NAME` in the other zone prints one.';
+      throw wrongUsage(sentence, 'zones join');
+    }
+    const name = args.text('as');
+    const { client } = await session();
+    const { status } = await client.json<{ readonly status?: { readonly zones?: string[] } }>({
+      method: 'POST',
+      path: '/apis/skein.dev/v1/zoneties',
+      body: {
+        apiVersion: 'skein.dev/v1',
+        kind: 'ZoneTie',
+        spec: { address, token, ...(name !== undefined && { name }) },
+      },
+    });
+    if (status?.zones === undefined) throw refused(`${client.peer().server} returned no zones.`);
+    terminal.out(`federated with ${status.zones.join(', ')}\n`);
+    return EXIT.done;
+  },
+};

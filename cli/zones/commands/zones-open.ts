@@ -1,0 +1,24 @@
+// `skein zones open ZONE`: lets replicas return to a zone that was evacuated.
+
+import type { Command } from '../../shell/command.ts';
+import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { EVACUATIONS } from './evacuate.ts';
+
+export const zonesOpenCommand: Command = {
+  name: 'zones open',
+  summary: 'Let replicas return to an evacuated zone',
+  usage: 'ZONE',
+  flags: {},
+  asksPeer: true,
+  examples: ['skein zones open paris'],
+  run: async ({ args, terminal, session }) => {
+    const [zone, ...more] = args.positionals;
+    if (zone === undefined || more.length > 0) throw wrongUsage('Specify one zone.', 'zones open');
+    const { client } = await session();
+    await client.json({ method: 'DELETE', path: `${EVACUATIONS}/${encodeURIComponent(zone)}` });
+    terminal.out(
+      `${zone} is open: replicas move back, and stop in the other zones once they are ready in ${zone}.\n`,
+    );
+    return EXIT.done;
+  },
+};
