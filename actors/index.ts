@@ -30,7 +30,7 @@ export {
 } from './peer/host/host-removal.ts';
 
 export { mergeFindings, type CheckResult, type FindingObject } from './objects/health/finding.ts';
-export { grantIn } from './objects/users/grants.ts';
+export { grantIn, type Grant } from './objects/users/grants.ts';
 export { makeAdministrator } from './zone/pki/recovered-member.ts';
 export { createLoginCertificate } from './zone/pki/x509-authority.ts';
 export { summarizeState } from './peer/state-summary.ts';
@@ -54,7 +54,7 @@ export { nodeOfLocalVolume } from './objects/storage/volume-claims.ts';
 export { isGeoVolume } from './objects/storage/geo-volumes.ts';
 export { BUILT_IN_TAR_IMAGE } from './objects/images/built-in-image.ts';
 export { holderPod } from './objects/storage/holder-pod.ts';
-export type { Stored } from './kinds/kinds.ts';
+export type { KindName, ObjectTypes, Stored } from './kinds/kinds.ts';
 export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';
 export { startWatchdog } from './peer/host/watchdog/watchdog.ts';
 export { namespaceOfImage } from './kinds/values/namespace-image.ts';
@@ -91,3 +91,38 @@ export type { RebootObject, RolloutObject } from './resources/upgrade/maintenanc
 export { forgetCrashes } from './peer/host/crash-record.ts';
 export { EPHEMERAL_LABEL, type Growth } from './objects/scheduling/zone-growth.ts';
 export { quantityMillis, quantityUnits } from './values/quantity.ts';
+export type { Evacuation } from './resources/federation/evacuation-resource.ts';
+export type { Move, MoveRequest } from './resources/federation/move-resource.ts';
+export type { UnreplicatedWrite } from './resources/federation/unreplicated-writes-resource.ts';
+export type { ZoneChange } from './resources/federation/zone-change-resource.ts';
+export type {
+  FederationRequest,
+  ZoneObject,
+  ZoneTie,
+} from './resources/federation/zone-resource.ts';
+export type { GrowthSettings } from './peer/machines/feature.ts';
+export type { PeerObject, PeerStatus } from './resources/skein-resources.ts';
+export type { AlertObject } from './resources/health/alert-resources.ts';
+export type { SilenceObject, SilenceRequest } from './resources/health/silence-resources.ts';
+export type { AlertSettings } from './resources/health/receiver-resources.ts';
+export type { DiagnosisObject } from './resources/health/diagnosis-resources.ts';
+export type { Probe } from './resources/health/probe/probe-resource.ts';
+export type { ExplanationObject } from './resources/scheduling/explanation-resource.ts';
+export type { ImageListing } from './resources/images/image-resource.ts';
+export type { BlobStatus, LoadedImageObject } from './resources/images/image-requests.ts';
+export type { ImageSettingsObject } from './resources/images/settings-resource.ts';
+export type { DnsSettingsObject } from './resources/routing/dns-resource.ts';
+export type { NetworkObject } from './resources/routing/network-resource.ts';
+export type { IngressSetting } from './resources/ingress/settings-resource.ts';
+export type { DomainObject } from './resources/global-dns/domain-resource.ts';
+export type { AuthorityRotation } from './resources/pki/rotation-resource.ts';
+export type { JoinToken, NewTokenStatus } from './resources/pki/token-resource.ts';
+export type { CredentialObject } from './resources/users/credential-resources.ts';
+export type {
+  LoginStatus,
+  RevocationStatus,
+  UserObject,
+} from './resources/users/user-resources.ts';
+export type { Invitation } from './resources/users/invitation-resource.ts';
+export type { AuthenticationSettings } from './peer/users/feature.ts';
+export type { ReplicaStatus } from './node/images/image-replicas.ts';

@@ -10,7 +10,7 @@ import type { NodeParts } from './peer-parts.ts';
 import { authorityRotations, type RotationResourceDependencies } from './pki/rotation-resource.ts';
 import type { UserMirrorDependencies } from '../zone/users/user-mirror.ts';
 import { bearerTokens, joinTokens, type TokenDependencies } from './pki/token-resource.ts';
-import { apiVersion, refuse, reply, timeText } from './extra-replies.ts';
+import { apiVersion, refuse, reply, timeText, type BuiltBy } from './extra-replies.ts';
 import { listPeers, peerNamed, type ListedPeer } from './peer-listing.ts';
 
 /** The parts of the peer that the resources need. */
@@ -118,7 +118,7 @@ function peers(
 }
 
 /** The facts that a Peer's status shows, with the time when this peer learned them. */
-function publishedFacts(facts: NodeFacts, factsMs: number | undefined): object {
+function publishedFacts(facts: NodeFacts, factsMs: number | undefined) {
   const { unready, isCordoned } = facts;
   return {
     api: facts.api,
@@ -143,7 +143,7 @@ function peerObject(
   { peer, name, state, addresses, facts, factsMs, admittedAtMs, endedAtMs }: ListedPeer,
   role: string,
   isWitness: boolean,
-): unknown {
+) {
   return {
     kind: 'Peer',
     apiVersion,
@@ -164,8 +164,40 @@ function peerObject(
   };
 }
 
+export type PeerObject = BuiltBy<typeof peerObject>;
+
+function peerStatusObject(
+  { mesh, store, work }: ResourceDependencies,
+  ports: SkeinResourceDependencies,
+) {
+  const { leader, voters, learners, witnesses, fullDisks, ...status } = store.status();
+  const nameOf = (peer: string): string => mesh.member(peer)?.facts.name ?? peer;
+  const cluster = store.view.get(clusterKey);
+  return {
+    kind: 'PeerStatus',
+    apiVersion,
+    metadata: { name: 'self' },
+    status: {
+      peer: mesh.self,
+      name: ports.name,
+      zone: ports.zone,
+      cluster: cluster && clusterRecord.decode(cluster).name,
+      version: ports.version,
+      ...status,
+      ...(leader === undefined ? {} : { leader: nameOf(leader) }),
+      voters: voters.map(nameOf),
+      learners: learners.map(nameOf),
+      witnesses: witnesses.map(nameOf),
+      ...(fullDisks === undefined ? {} : { fullDisks: fullDisks.map(nameOf) }),
+      nodeAddress: work?.addresses.nodeAddress(),
+      fronts: work?.listeners.listeners ?? [],
+    },
+  };
+}
+
+export type PeerStatus = BuiltBy<typeof peerStatusObject>;
+
 function peerStatuses(deps: ResourceDependencies, ports: SkeinResourceDependencies): ExtraResource {
-  const { mesh, store, work } = deps;
   return {
     plural: 'peerstatuses',
     singular: 'peerstatus',
@@ -181,29 +213,7 @@ function peerStatuses(deps: ResourceDependencies, ports: SkeinResourceDependenci
           'not-found',
           'a peer serves only its own status, named "self": ask the other peer',
         );
-      const { leader, voters, learners, witnesses, fullDisks, ...status } = store.status();
-      const nameOf = (peer: string): string => mesh.member(peer)?.facts.name ?? peer;
-      const cluster = store.view.get(clusterKey);
-      return reply({
-        kind: 'PeerStatus',
-        apiVersion,
-        metadata: { name: 'self' },
-        status: {
-          peer: mesh.self,
-          name: ports.name,
-          zone: ports.zone,
-          cluster: cluster && clusterRecord.decode(cluster).name,
-          version: ports.version,
-          ...status,
-          ...(leader === undefined ? {} : { leader: nameOf(leader) }),
-          voters: voters.map(nameOf),
-          learners: learners.map(nameOf),
-          witnesses: witnesses.map(nameOf),
-          ...(fullDisks === undefined ? {} : { fullDisks: fullDisks.map(nameOf) }),
-          nodeAddress: work?.addresses.nodeAddress(),
-          fronts: work?.listeners.listeners ?? [],
-        },
-      });
+      return reply(peerStatusObject(deps, ports));
     },
   };
 }

@@ -7,9 +7,12 @@ import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../api/extra-resources.ts';
 import { inNameOf } from '../objects/store/object-store.ts';
 import type { Behalf } from '../objects/store/write-origin.ts';
-import { apiVersion, refuse, reply } from './extra-replies.ts';
+import { apiVersion, refuse, reply, type Sent } from './extra-replies.ts';
 
 const NAME = 'zone';
+
+/** The object of a settings resource. */
+export type SettingsObject<Shown> = Sent<Shown & { readonly metadata: { readonly name: string } }>;
 
 type Records = Pick<Store, 'view' | 'transact'>;
 

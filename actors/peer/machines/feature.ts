@@ -9,12 +9,13 @@ import {
   isEphemeralNode,
 } from '../../objects/scheduling/zone-growth.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
-import { zoneSettings } from '../../resources/zone-settings.ts';
+import { zoneSettings, type SettingsObject } from '../../resources/zone-settings.ts';
 import { controllerDuty } from '../../zone/duties/controller-actor.ts';
 import { goneMachines } from '../../zone/machines/gone-machines.ts';
 import { volumeMachinesController } from '../../zone/machines/volume-machines.ts';
 import { tokenRecords } from '../../zone/pki/records.ts';
 import type { Feature, RunningPeer } from '../feature.ts';
+import type { Growth } from '../../objects/scheduling/zone-growth.ts';
 
 const PLURAL = 'growthsettings';
 
@@ -68,7 +69,7 @@ export const machinesFeature: Feature = {
       record: growthRecord,
       feature: 'zone-growth',
       spec: growthSchema,
-      show: () => ({
+      show: (): Omit<GrowthSettings, 'metadata'> => ({
         spec: growthRecord.read(store.view) ?? {},
         status: { machines: objects.view.list('Node').filter(isEphemeralNode).length },
       }),
@@ -77,3 +78,8 @@ export const machinesFeature: Feature = {
     return { resources: [settings] };
   },
 };
+
+export type GrowthSettings = SettingsObject<{
+  spec: Partial<Growth>;
+  status: { machines: number };
+}>;

@@ -26,7 +26,7 @@ import { trustedApis } from '../../zone/pki/rotation/rotation.ts';
 import { serveUsers } from '../../zone/users/user-mirror.ts';
 import { keepUsers } from '../../zone/users/user-upkeep.ts';
 import type { Feature, RunningPeer } from '../feature.ts';
-import { zoneSettings } from '../../resources/zone-settings.ts';
+import { zoneSettings, type SettingsObject } from '../../resources/zone-settings.ts';
 import { clientCertificates } from '../../resources/users/credential-resources.ts';
 import { userRules } from './record-rules.ts';
 import { invitations } from '../../resources/users/invitation-resource.ts';
@@ -61,12 +61,14 @@ function linkTo(peer: RunningPeer, fields: Readonly<Record<string, string>>): st
 }
 
 /** A user of one namespace may list neither peers nor zones, so a login comes with their addresses. */
-function endpointsOf(own: RunningPeer): object {
+function endpointsOf(own: RunningPeer): ReturnType<UserDependencies['endpoints']> {
   const { store, mesh } = own.parts;
   const others = mesh
     .members()
-    .filter(({ peer, status, facts }) => peer !== mesh.self && status === 'alive' && !!facts.api)
-    .map(({ facts }) => ({ name: facts.name, server: facts.publicApi ?? facts.api }));
+    .filter(({ peer, status }) => peer !== mesh.self && status === 'alive')
+    .flatMap(({ peer, facts: { name = peer, api, publicApi } }) =>
+      api ? { name, server: publicApi ?? api } : [],
+    );
   const zones = Object.entries(charterOf(store.view)?.zones ?? {}).map(
     ([name, { addresses, apiAuthority }]) => ({
       metadata: { name },
@@ -80,6 +82,11 @@ function endpointsOf(own: RunningPeer): object {
   return { peers: peers.slice(0, CONTEXTS_LIMIT), zones };
 }
 
+export type AuthenticationSettings = SettingsObject<{
+  spec: ReturnType<typeof authenticationIn>;
+  status: { link: string };
+}>;
+
 const authenticationConfigurations = ({ store, link }: UserDependencies): ExtraResource =>
   zoneSettings(store, {
     plural: 'authenticationconfigurations',
@@ -91,8 +98,8 @@ const authenticationConfigurations = ({ store, link }: UserDependencies): ExtraR
     record: authenticationRecord,
     feature: 'users',
     spec: authenticationSpec,
-    show: () => ({
-      spec: hideClientSecrets(authenticationIn(store.view)) as object,
+    show: (): Omit<AuthenticationSettings, 'metadata'> => ({
+      spec: hideClientSecrets(authenticationIn(store.view)) as AuthenticationSettings['spec'],
       status: { link: link({}) },
     }),
     change: (spec) => {

@@ -12,7 +12,7 @@ import { lossOf, pinnedTo } from '../../zone/federation/distribution/zone-loss-f
 import { stayingPods } from '../../zone/federation/distribution/staying-pods.ts';
 import { gatherFacts, type ForecastDependencies } from '../protection/forecast-facts.ts';
 import { forecastLoss } from '../protection/loss-forecast.ts';
-import { apiVersion, refuse, reply } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, type BuiltBy } from '../extra-replies.ts';
 
 export interface EvacuationDependencies extends ForecastDependencies {
   readonly charter: Pick<CharterClient, 'change'>;
@@ -21,65 +21,67 @@ export interface EvacuationDependencies extends ForecastDependencies {
 /** The most pods that a response lists. */
 const STAYING_LIMIT = 100;
 
-export function evacuations(deps: EvacuationDependencies): ExtraResource {
-  const { store, objects, federation, charter } = deps;
-  const object = async (zone: string, entry: ZoneEntry) => {
-    const { view } = objects;
-    const spread = Object.keys(charterOf(store.view)?.namespaces ?? {});
-    const { workloads, keepsQuorum } = forecastLoss(
-      await gatherFacts(deps, spread),
-      { type: 'zone', name: zone },
-      spread,
-    );
-    const movable = spread.flatMap((namespace) =>
-      movableWorkloads(view, store.view, zone, namespace).map(({ kind, name }) => ({
+async function evacuationObject(deps: ForecastDependencies, zone: string, entry: ZoneEntry) {
+  const { store, objects, federation } = deps;
+  const { view } = objects;
+  const spread = Object.keys(charterOf(store.view)?.namespaces ?? {});
+  const { workloads, keepsQuorum } = forecastLoss(
+    await gatherFacts(deps, spread),
+    { type: 'zone', name: zone },
+    spread,
+  );
+  const movable = spread.flatMap((namespace) =>
+    movableWorkloads(view, store.view, zone, namespace).map(({ kind, name }) => ({
+      kind,
+      namespace,
+      name,
+    })),
+  );
+  const stops = workloads.filter(({ outcome }) => outcome === 'stops');
+  const capacity = freeCapacity(view, store.view, federation);
+  const loss = lossOf(view, store.view, zone, capacity);
+  const staying = zone === ownZone(store.view) ? stayingPods(view, store.view) : undefined;
+  return {
+    kind: 'Evacuation',
+    apiVersion,
+    metadata: { name: zone },
+    spec: { enabled: entry.isDrained === true },
+    status: {
+      moves: loss.workloads,
+      pinned: pinnedTo(view, store.view, zone),
+      volumes: movable.map((one) => ({
+        ...one,
+        to: primaryOf(store.view, one.namespace)?.standby,
+        isAutomatic: workloads.some((other) => isSame(one, other) && other.outcome === 'restarts'),
+      })),
+      stops: stops.map(({ kind, namespace, name, why, remedy, isMovable }) => ({
         kind,
         namespace,
         name,
+        why,
+        remedy,
+        isMovable,
       })),
-    );
-    const stops = workloads.filter(({ outcome }) => outcome === 'stops');
-    const capacity = freeCapacity(view, store.view, federation);
-    const loss = lossOf(view, store.view, zone, capacity);
-    const staying = zone === ownZone(store.view) ? stayingPods(view, store.view) : undefined;
-    return {
-      kind: 'Evacuation',
-      apiVersion,
-      metadata: { name: zone },
-      spec: { enabled: entry.isDrained === true },
-      status: {
-        moves: loss.workloads,
-        pinned: pinnedTo(view, store.view, zone),
-        volumes: movable.map((one) => ({
-          ...one,
-          to: primaryOf(store.view, one.namespace)?.standby,
-          isAutomatic: workloads.some(
-            (other) => isSame(one, other) && other.outcome === 'restarts',
-          ),
-        })),
-        stops: stops.map(({ kind, namespace, name, why, remedy, isMovable }) => ({
-          kind,
-          namespace,
-          name,
-          why,
-          remedy,
-          isMovable,
-        })),
-        keepsMajority: keepsQuorum,
-        missingMillis: loss.missingMillis,
-        // Only the evacuated zone itself knows which of its pods would stay.
-        ...(staying && { stays: staying.slice(0, STAYING_LIMIT), staying: staying.length }),
-        writes: Object.entries(charterOf(store.view)?.namespaces ?? {})
-          .filter(([, { home }]) => home === zone)
-          .map(([namespace]) => namespace),
-      },
-    };
+      keepsMajority: keepsQuorum,
+      missingMillis: loss.missingMillis,
+      // Only the evacuated zone itself knows which of its pods would stay.
+      ...(staying && { stays: staying.slice(0, STAYING_LIMIT), staying: staying.length }),
+      writes: Object.entries(charterOf(store.view)?.namespaces ?? {})
+        .filter(([, { home }]) => home === zone)
+        .map(([namespace]) => namespace),
+    },
   };
+}
+
+export type Evacuation = BuiltBy<typeof evacuationObject>;
+
+export function evacuations(deps: EvacuationDependencies): ExtraResource {
+  const { store, charter } = deps;
   const respond = async (zone: string) => {
     const entry = charterOf(store.view)?.zones[zone];
     return entry === undefined
       ? refuse('not-found', nobody(zone))
-      : reply(await object(zone, entry));
+      : reply(await evacuationObject(deps, zone, entry));
   };
   const set = async (zone: string, isDrained: boolean) => {
     const known = charterOf(store.view)?.zones[zone];

@@ -35,7 +35,7 @@ import {
   standbyReport,
 } from '../../zone/federation/writers/takeover-plan.ts';
 import type { OpenedParts } from '../peer-parts.ts';
-import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 import { phaseOf, transition } from '../../objects/federation/move-phases.ts';
 import type { MoveEvent, MovePhase } from '../../objects/federation/move-phases.ts';
 import { isPodActive, isPodReady } from '../../kinds/pod/pod-status.ts';
@@ -133,8 +133,9 @@ const moveSpec = z.object({
       'Claims that had no snapshot at a failover, and that start empty. `to` must be the primary zone.',
     ),
 });
+export type MoveRequest = z.input<typeof moveSpec>;
 
-const API_PHASES: Readonly<Record<MovePhase, string>> = {
+const API_PHASES: Readonly<Record<MovePhase, 'Replicating' | 'CatchingUp' | 'Stopping'>> = {
   replicating: 'Replicating',
   'catching-up': 'CatchingUp',
   'writers-stopped': 'Stopping',
@@ -190,6 +191,55 @@ export function withMove(
   return after({ type: 'move', to });
 }
 
+async function moveObject(
+  { store, objects }: Dependencies,
+  namespace: string,
+  primary: PrimaryRecord,
+  lagIn: (zone: string, namespace: string) => Promise<StandbyLag>,
+) {
+  const { zone, claims, move, takeover } = primary;
+  const automatic = automaticFailoverOf(primary);
+  const target = failoverTarget(store.view, namespace, primary);
+  const ofPrimary = move === undefined ? lagIn(zone, namespace) : undefined;
+  const standbys = [
+    ...new Set([...standbysOf(primary), ...(target === undefined ? [] : [target])]),
+  ].map(async (standby) => {
+    const { lagMs, ...details } = await lagIn(standby, namespace);
+    return {
+      zone: standby,
+      lagSeconds: lagMs === undefined ? undefined : Math.ceil(lagMs / 1_000),
+      ...details,
+    };
+  });
+  return {
+    kind: 'Move',
+    apiVersion,
+    metadata: { name: namespace },
+    spec: { to: move?.to ?? zone, failover: phaseOf(primary) === 'forced' },
+    status: {
+      primary: zone,
+      phase: API_PHASES[phaseOf(primary)],
+      claims: Object.keys(claims),
+      standbys: await Promise.all(standbys),
+      notReady: (await ofPrimary)?.notReady,
+      withoutData: Object.keys(claims).filter((name) => lacksData(claims[name])),
+      maxDataLossSeconds: automatic && automatic.maxDataLossMs / 1_000,
+      protection: protectionOf(objects.view, store.view, namespace),
+      takeover: takeover && {
+        type: takeover.type,
+        from: takeover.from,
+        isLossless: takeover.lostSinceMs === undefined,
+        lostSince: timeText(takeover.lostSinceMs),
+        fencedAt: timeText(takeover.fencedMs),
+        message: takeoverText(zone, takeover),
+      },
+      unreplicated: unreplicatedClaims(store.view, namespace),
+    },
+  };
+}
+
+export type Move = BuiltBy<typeof moveObject>;
+
 export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
   const { store, objects, federation, charter } = deps;
   const lagIn = async (zone: string, namespace: string): Promise<StandbyLag> => {
@@ -198,51 +248,10 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
     const { responses } = await queryZones({ federation, clock }, [zone], ask, standbyLag);
     return responses.get(zone) ?? { problem: 'it does not respond' };
   };
-  const object = async (namespace: string, primary: PrimaryRecord) => {
-    const { zone, claims, move, takeover } = primary;
-    const automatic = automaticFailoverOf(primary);
-    const target = failoverTarget(store.view, namespace, primary);
-    const ofPrimary = move === undefined ? lagIn(zone, namespace) : undefined;
-    const standbys = [
-      ...new Set([...standbysOf(primary), ...(target === undefined ? [] : [target])]),
-    ].map(async (standby) => {
-      const { lagMs, ...details } = await lagIn(standby, namespace);
-      return {
-        zone: standby,
-        lagSeconds: lagMs === undefined ? undefined : Math.ceil(lagMs / 1_000),
-        ...details,
-      };
-    });
-    return {
-      kind: 'Move',
-      apiVersion,
-      metadata: { name: namespace },
-      spec: { to: move?.to ?? zone, failover: phaseOf(primary) === 'forced' },
-      status: {
-        primary: zone,
-        phase: API_PHASES[phaseOf(primary)],
-        claims: Object.keys(claims),
-        standbys: await Promise.all(standbys),
-        notReady: (await ofPrimary)?.notReady,
-        withoutData: Object.keys(claims).filter((name) => lacksData(claims[name])),
-        maxDataLossSeconds: automatic && automatic.maxDataLossMs / 1_000,
-        protection: protectionOf(objects.view, store.view, namespace),
-        takeover: takeover && {
-          type: takeover.type,
-          from: takeover.from,
-          isLossless: takeover.lostSinceMs === undefined,
-          lostSince: timeText(takeover.lostSinceMs),
-          fencedAt: timeText(takeover.fencedMs),
-          message: takeoverText(zone, takeover),
-        },
-        unreplicated: unreplicatedClaims(store.view, namespace),
-      },
-    };
-  };
   const respond = async (namespace: string) => {
     const primary = primaryOf(store.view, namespace);
     return primary
-      ? reply(await object(namespace, primary))
+      ? reply(await moveObject(deps, namespace, primary, lagIn))
       : refuse('not-found', notReplicated(namespace));
   };
   /** Why the move could not finish, as far as this zone can tell in advance. */
@@ -304,7 +313,7 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
         const all = Object.entries(charterOf(store.view)?.namespaces ?? {});
         const items = await Promise.all(
           all.flatMap(([namespace, { writers: primary }]) =>
-            primary ? object(namespace, primary) : [],
+            primary ? moveObject(deps, namespace, primary, lagIn) : [],
           ),
         );
         return reply({ kind: 'MoveList', apiVersion, metadata: {}, items });

@@ -2,7 +2,17 @@
 
 import type { CharterClient } from '../../objects/federation/charter.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
-import { apiVersion, refuse, reply } from '../extra-replies.ts';
+import type { Charter } from '../../objects/federation/charter.ts';
+import { apiVersion, refuse, reply, type BuiltBy } from '../extra-replies.ts';
+
+const zoneChangeObject = ({ epoch, version, voters, zones }: Charter) => ({
+  kind: 'ZoneChange',
+  apiVersion,
+  metadata: {},
+  status: { epoch, version, voters, zones: Object.keys(zones) },
+});
+
+export type ZoneChange = BuiltBy<typeof zoneChangeObject>;
 
 export const zoneChanges = ({
   charter,
@@ -27,12 +37,6 @@ export const zoneChanges = ({
     }
     const changed = isRemoval ? await charter.remove(remove) : await charter.recover();
     if (!changed.ok) return changed;
-    const { epoch, version, voters, zones } = changed.value;
-    return reply({
-      kind: 'ZoneChange',
-      apiVersion,
-      metadata: {},
-      status: { epoch, version, voters, zones: Object.keys(zones) },
-    });
+    return reply(zoneChangeObject(changed.value));
   },
 });

@@ -9,7 +9,7 @@ import { charterOf, ownZone, type Charter } from '../../objects/federation/chart
 import { serverNameOf } from '../../objects/federation/server-names.ts';
 import { failoverStatesOf, type FailoverState } from '../../objects/federation/zone-records.ts';
 import { isRemoved } from '../../zone/federation/distribution/zone-outages.ts';
-import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 
 export interface FederationRequest {
   readonly address: string;
@@ -144,6 +144,20 @@ function zoneObject(
   };
 }
 
+export type ZoneObject = BuiltBy<typeof zoneObject> & {
+  /** The zone that responds is no longer a member of the federation. */
+  readonly status: { readonly ownZoneRemoved?: true };
+};
+
+const zoneTieObject = (zones: readonly string[]) => ({
+  kind: 'ZoneTie',
+  apiVersion,
+  metadata: {},
+  status: { zones },
+});
+
+export type ZoneTie = BuiltBy<typeof zoneTieObject>;
+
 /** Federates this zone with the zone of another peer. */
 export const zoneFederations = ({
   federate,
@@ -171,6 +185,6 @@ export const zoneFederations = ({
     }
     const federated = await federate({ address, token, name });
     if (!federated.ok) return federated;
-    return reply({ kind: 'ZoneTie', apiVersion, metadata: {}, status: { zones: federated.value } });
+    return reply(zoneTieObject(federated.value));
   },
 });

@@ -23,7 +23,7 @@ import {
   parentRecords,
   withDomain,
 } from '../../objects/global-dns/domains.ts';
-import { apiVersion, refuse, reply } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, type BuiltBy } from '../extra-replies.ts';
 
 const KIND = 'DelegatedDomain';
 
@@ -66,7 +66,7 @@ async function serverProblem(
 }
 
 /** A peer that is no name server has no history of probes, and probes once. */
-async function observe(deps: DomainDependencies, domain: DelegatedDomain): Promise<object> {
+async function observe(deps: DomainDependencies, domain: DelegatedDomain) {
   const names = namesOf(deps, domain);
   const { health } = deps.status();
   const unknown = targetsOf(groupsOf(deps, names)).filter((one) => !health.has(targetKey(one)));
@@ -100,13 +100,16 @@ async function observe(deps: DomainDependencies, domain: DelegatedDomain): Promi
   };
 }
 
-const objectOf = (domain: DelegatedDomain, status: object): object => ({
+const objectOf = <Status extends object>(domain: DelegatedDomain, status: Status) => ({
   kind: KIND,
   apiVersion,
   metadata: { name: domain.name },
   spec: { servers: domain.servers.map(({ zone, node }) => `${zone}/${node}`) },
   status: { parentRecords: parentRecords(domain), ...status },
 });
+
+/** Only a get and a list have the results of probes. */
+export type DomainObject = BuiltBy<typeof objectOf<Awaited<ReturnType<typeof observe>>>>;
 
 function addDomain(deps: DomainDependencies, body: unknown): ReturnType<ExtraResource['handler']> {
   const { store, charter, endpoints } = deps;

@@ -9,7 +9,7 @@ import {
 } from '../../zone/health/pending-notifications.ts';
 import { QUORUM_TIMEOUT_MS, quorumAlert } from '../../zone/health/quorum-watch-actor.ts';
 import { labelsOf, silencedBy, silencesIn, withdrawnNodes } from '../../zone/health/silences.ts';
-import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 import { nameCell, textAt, type AlertDependencies } from './alert-dependencies.ts';
 import { receiverResources } from './receiver-resources.ts';
 import { ruleResource } from './rule-resource.ts';
@@ -131,3 +131,5 @@ function alertObject(
     },
   };
 }
+
+export type AlertObject = BuiltBy<typeof alertObject>;

@@ -17,7 +17,7 @@ import {
   findingStatusOf,
 } from '../../zone/health/finding-formats.ts';
 import { silencedBy, silencesIn, withdrawnNodes } from '../../zone/health/silences.ts';
-import { apiVersion, refuse, reply } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, type BuiltBy } from '../extra-replies.ts';
 
 /** An examination queries every machine, so lists of findings share it for this long. */
 const EXAMINATION_TTL_MS = 60_000;
@@ -77,14 +77,18 @@ const diagnoses = (
     const faultsFirst = all.toSorted(
       (a, b) => Number(a.severity === 'note') - Number(b.severity === 'note'),
     );
-    return reply({
-      kind: 'Diagnosis',
-      apiVersion,
-      metadata: { name },
-      status: { ...diagnosis, findings: faultsFirst },
-    });
+    return reply(diagnosisObject(name, { ...diagnosis, findings: faultsFirst }));
   },
 });
+
+const diagnosisObject = (name: string, status: Diagnosis) => ({
+  kind: 'Diagnosis',
+  apiVersion,
+  metadata: { name },
+  status,
+});
+
+export type DiagnosisObject = BuiltBy<typeof diagnosisObject>;
 
 /** Null if the parameter is invalid. */
 function parseAbout(text: string | null, namespace: string): DiagnosisQuery['about'] | null {

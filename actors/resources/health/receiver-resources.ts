@@ -28,7 +28,7 @@ import {
 } from '../../zone/health/receivers/receiver-targets.ts';
 import { receiverOf, type Receiver } from '../../zone/health/receivers/receiver.ts';
 import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
-import { parseSpec, writeRecords, zoneSettings } from '../zone-settings.ts';
+import { parseSpec, writeRecords, zoneSettings, type SettingsObject } from '../zone-settings.ts';
 import { nameCell, namespaceProblem, textAt } from './alert-dependencies.ts';
 import type { AlertDependencies } from './alert-dependencies.ts';
 
@@ -209,6 +209,9 @@ const targetEntry = z
   .max(260)
   .refine(isAllowedEntry, 'must be HOST, HOST:PORT or a range such as 10.1.0.0/24');
 
+const alertSettingsSpec = z.object({ allowedTargets: z.array(targetEntry).max(TARGETS_LIMIT) });
+export type AlertSettings = SettingsObject<{ spec: z.infer<typeof alertSettingsSpec> }>;
+
 const settings = ({ store }: AlertDependencies): ExtraResource =>
   zoneSettings(store, {
     plural: ALERT_SETTINGS,
@@ -217,8 +220,8 @@ const settings = ({ store }: AlertDependencies): ExtraResource =>
     description: 'The internal targets to which the receivers of namespaces may send.',
     record: allowedTargetsRecord,
     feature: 'namespace-alerts',
-    spec: z.object({ allowedTargets: z.array(targetEntry).max(TARGETS_LIMIT) }),
-    show: () => ({
+    spec: alertSettingsSpec,
+    show: (): Pick<AlertSettings, 'spec'> => ({
       spec: { allowedTargets: allowedTargetsRecord.read(store.view)?.targets ?? [] },
     }),
     change: ({ allowedTargets }) => ok({ targets: allowedTargets }),

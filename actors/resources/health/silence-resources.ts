@@ -11,10 +11,11 @@ import { NAMESPACE_SILENCES, silenceRecords, silenceRequest } from '../../zone/h
 import { SILENCES, SILENCES_LIMIT, silencesIn, type Silence } from '../../zone/health/silences.ts';
 import { namespacesWithRules } from '../../zone/health/user-rules/namespace-rules.ts';
 import { rulesOfNamespace } from '../../zone/health/user-rules/namespace-rules.ts';
-import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 import { writeRecords } from '../zone-settings.ts';
 import { nameCell, namespaceProblem, textAt } from './alert-dependencies.ts';
 import type { AlertDependencies } from './alert-dependencies.ts';
+import type { z } from 'zod';
 
 const NAMESPACE_SILENCES_LIMIT = 20;
 
@@ -51,6 +52,9 @@ function objectOf(kind: string, name: string, silence: Silence) {
     status: { by },
   };
 }
+
+export type SilenceObject = BuiltBy<typeof objectOf>;
+export type SilenceRequest = z.input<typeof silenceRequest>;
 
 const deletion = (name: string): Operation & { readonly key: string } => ({
   type: 'delete',

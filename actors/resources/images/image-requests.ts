@@ -23,7 +23,8 @@ import {
 } from '../../objects/images/loaded-images.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { NodeParts } from '../peer-parts.ts';
-import { apiVersion, refuse, reply } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, type BuiltBy } from '../extra-replies.ts';
+import type { ReplicaStatus } from '../../node/images/image-replicas.ts';
 
 /** Well within a client's timeout. The transfer goes on, and the client asks again. */
 const FETCH_TIMEOUT_MS = 2_000;
@@ -78,7 +79,13 @@ const nameOf = (image: string): string => {
   return `${last.toLowerCase().replace(/[^a-z0-9.]+/g, '-')}-${hash64(image).slice(0, 8)}`;
 };
 
-const replyStatus = ({ kind }: ImageScope, status: object): Reply =>
+export interface BlobStatus {
+  readonly hereBytes: number;
+  /** The peer is still copying the blob from another machine. */
+  readonly isFetching?: boolean;
+}
+
+const replyStatus = ({ kind }: ImageScope, status: BlobStatus | ReplicaStatus): Reply =>
   reply({ kind, apiVersion, metadata: {}, status });
 
 /** Undefined if the data is not gzip, or too large. */
@@ -112,13 +119,15 @@ async function receivePiece(
   return taken.ok ? replyStatus(scope, { hereBytes: taken.value }) : taken;
 }
 
-const objectOf = ({ kind, metadata }: ImageScope, image: LoadedImage): object => ({
+const objectOf = ({ kind, metadata }: ImageScope, image: LoadedImage) => ({
   kind,
   apiVersion,
   metadata: { name: nameOf(image.name), ...metadata?.(image) },
   spec: { image: image.name, digest: image.digest },
   status: { sizeBytes: image.blobs.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) },
 });
+
+export type LoadedImageObject = BuiltBy<typeof objectOf>;
 
 /** A peer that stores no images refers the client to one that does. */
 function redirect({ mesh }: LoadedImagesDependencies): Reply {

@@ -1,7 +1,7 @@
 // The settings of the zone for images as an API resource. There is one for the zone, named `zone`.
 
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
-import { zoneSettings } from '../zone-settings.ts';
+import { zoneSettings, type SettingsObject } from '../zone-settings.ts';
 import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import {
@@ -50,3 +50,5 @@ export const imageSettingsResource = ({
       return typeof next === 'string' ? failed(new SkeinError('invalid', next)) : ok(next);
     },
   });
+
+export type ImageSettingsObject = SettingsObject<{ spec: ReturnType<typeof imageSettings> }>;

@@ -13,7 +13,7 @@ import {
   readIngressConfig,
   type IngressConfig,
 } from '../../objects/ingress/nginx/zone-config.ts';
-import { zoneSettings } from '../zone-settings.ts';
+import { zoneSettings, type SettingsObject } from '../zone-settings.ts';
 
 const CONFIG_LIMIT_BYTES = 65_536;
 
@@ -32,6 +32,13 @@ const withoutEffect = (config: IngressConfig): IngressConfig =>
     }),
   );
 
+const showSettings = (config: IngressConfig) => ({
+  spec: { config },
+  status: { withoutEffect: withoutEffect(config) },
+});
+
+export type IngressSetting = SettingsObject<ReturnType<typeof showSettings>>;
+
 export const ingressSettings = (store: Pick<Store, 'view' | 'transact'>): ExtraResource =>
   zoneSettings(store, {
     plural: INGRESS_SETTINGS,
@@ -43,10 +50,7 @@ export const ingressSettings = (store: Pick<Store, 'view' | 'transact'>): ExtraR
     record: ingressConfigRecord,
     feature: 'ingress-settings',
     spec: settingsChange,
-    show: () => {
-      const config = readIngressConfig(store.view);
-      return { spec: { config }, status: { withoutEffect: withoutEffect(config) } };
-    },
+    show: () => showSettings(readIngressConfig(store.view)),
     change: (change) => {
       const entries = Object.entries({ ...readIngressConfig(store.view), ...change.config });
       const config = Object.fromEntries(

@@ -4,7 +4,7 @@ import type { Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import type { RotationStatus } from '../../zone/pki/rotation/rotation-requests.ts';
-import { apiVersion, refuse, reply } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, type BuiltBy } from '../extra-replies.ts';
 
 export interface RotationResourceDependencies {
   readonly rotation: () => RotationStatus;
@@ -12,15 +12,18 @@ export interface RotationResourceDependencies {
   readonly requestRotation: (step: 'begin' | 'finish', behalf: Behalf) => Promise<Result<void>>;
 }
 
+const rotationObject = (name: string, status: RotationStatus) => ({
+  kind: 'AuthorityRotation',
+  apiVersion,
+  metadata: { name },
+  status: { ...status, step: status.step ?? ('none' as const) },
+});
+
+export type AuthorityRotation = BuiltBy<typeof rotationObject>;
+
 /** There is at most one rotation at a time, and any name refers to it. */
 export function authorityRotations(ports: RotationResourceDependencies): ExtraResource {
-  const respond = (name: string) =>
-    reply({
-      kind: 'AuthorityRotation',
-      apiVersion,
-      metadata: { name },
-      status: { ...ports.rotation(), step: ports.rotation().step ?? 'none' },
-    });
+  const respond = (name: string) => reply(rotationObject(name, ports.rotation()));
   return {
     plural: 'authorityrotations',
     singular: 'authorityrotation',

@@ -4,7 +4,7 @@ import { hasLevelFeature } from '../../../consensus/index.ts';
 import { failed, type Result } from '../../../runtime/index.ts';
 import type { TokenSummary } from '../../zone/pki/join-tokens.ts';
 import { rightsOf, type MemberRights } from '../../zone/pki/records.ts';
-import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { credentialsOf, tokenIdOf } from '../../objects/users/credentials.ts';
@@ -134,7 +134,7 @@ async function createToken(ports: TokenDependencies, { body, user, behalf }: Ext
     apiVersion,
     metadata: { name: token.split('.').at(-3) },
     spec: { ttlSeconds, uses, zone, admin, ...(newZone !== undefined && { newZone }) },
-    status: { token, expiresAt: new Date(expiresAtMs).toISOString() },
+    status: { token, expiresAt: timeText(expiresAtMs) } satisfies NewTokenStatus,
   });
 }
 
@@ -151,7 +151,7 @@ function getToken(ports: TokenDependencies, id: string) {
 }
 
 /** The text of the token is omitted because it is not stored. */
-const tokenObject = (token: TokenSummary): unknown => ({
+const tokenObject = (token: TokenSummary) => ({
   kind: 'JoinToken',
   apiVersion,
   metadata: { name: token.id, creationTimestamp: timeText(token.createdAtMs) },
@@ -170,6 +170,14 @@ const tokenObject = (token: TokenSummary): unknown => ({
     revokedAt: timeText(token.revokedAtMs),
   },
 });
+
+export type JoinToken = BuiltBy<typeof tokenObject>;
+
+/** The status after a create. The token cannot be read again later. */
+export interface NewTokenStatus {
+  readonly token: string;
+  readonly expiresAt: string;
+}
 
 export function bearerTokens(
   ports: TokenDependencies,
@@ -207,7 +215,12 @@ export function bearerTokens(
         apiVersion,
         metadata: { name },
         spec: { ttlSeconds },
-        status: { token, id, user: name, groups, expiresAt: timeText(expiresAtMs) },
+        status: {
+          id,
+          user: name,
+          groups,
+          ...({ token, expiresAt: timeText(expiresAtMs) } satisfies NewTokenStatus),
+        },
       });
     },
   };

@@ -10,7 +10,7 @@ import {
   dnsSettingsRecord,
 } from '../../objects/routing/dns-settings.ts';
 import { dnsAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
-import { zoneSettings } from '../zone-settings.ts';
+import { zoneSettings, type SettingsObject } from '../zone-settings.ts';
 
 export const dnsResource = (store: Pick<Store, 'view' | 'transact'>): ExtraResource =>
   zoneSettings(store, {
@@ -28,3 +28,5 @@ export const dnsResource = (store: Pick<Store, 'view' | 'transact'>): ExtraResou
     change: (change) =>
       changedDnsSettings(dnsSettings(store.view), change, dnsAddressOf(networkOf(store.view))),
   });
+
+export type DnsSettingsObject = SettingsObject<{ spec: ReturnType<typeof dnsSettings> }>;

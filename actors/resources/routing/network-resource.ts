@@ -2,7 +2,7 @@
 
 import type { z } from 'zod';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
-import { zoneSettings } from '../zone-settings.ts';
+import { zoneSettings, type SettingsObject } from '../zone-settings.ts';
 import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { isIpAddress } from '../../values/ip-addresses.ts';
@@ -21,39 +21,40 @@ import { growsPodRanges } from '../../objects/routing/pod-range-growth.ts';
 import { takenByMachines } from '../../objects/routing/reserved-addresses.ts';
 import type { Objects } from '../../objects/objects.ts';
 
-export function networks({
-  store,
-  objects,
-}: {
+interface NetworkDependencies {
   readonly store: Pick<Store, 'view' | 'transact'>;
   readonly objects: Pick<Objects, 'view'>;
-}): ExtraResource {
-  const { view } = store;
-  const show = (): { readonly spec: object; readonly status: object } => {
-    const network = networkOf(view);
-    const held = heldRanges(view);
-    const names = [...new Set(held.values())].sort();
-    return {
-      spec: { ...network, growsPods: growsPodRanges(network) },
-      status: {
-        api: apiAddressOf(network),
-        dns: dnsAddressOf(network),
-        nodes: names.map((name) => ({
-          name,
-          ranges: [...held.keys()].filter((range) => held.get(range) === name),
-        })),
-        freeNodeRanges: freeNodeRanges(network.pods, held),
-        willGrow: growsPodRanges(network) && hasLevelFeature(view, 'pod-range-growth'),
-        notGiven: [...takenByMachines(objects.view).keys()]
-          .filter((address) => isInPool(network.pool, address))
-          .sort(),
-        balanced: [...poolHolders(view)].flatMap(([address, services]) =>
-          services.map((service) => ({ address, service })),
-        ),
-      },
-    };
-  };
+}
 
+function showNetwork({ store: { view }, objects }: NetworkDependencies) {
+  const network = networkOf(view);
+  const held = heldRanges(view);
+  const names = [...new Set(held.values())].sort();
+  return {
+    spec: { ...network, growsPods: growsPodRanges(network) },
+    status: {
+      api: apiAddressOf(network),
+      dns: dnsAddressOf(network),
+      nodes: names.map((name) => ({
+        name,
+        ranges: [...held.keys()].filter((range) => held.get(range) === name),
+      })),
+      freeNodeRanges: freeNodeRanges(network.pods, held),
+      willGrow: growsPodRanges(network) && hasLevelFeature(view, 'pod-range-growth'),
+      notGiven: [...takenByMachines(objects.view).keys()]
+        .filter((address) => isInPool(network.pool, address))
+        .sort(),
+      balanced: [...poolHolders(view)].flatMap(([address, services]) =>
+        services.map((service) => ({ address, service })),
+      ),
+    },
+  };
+}
+
+export type NetworkObject = SettingsObject<ReturnType<typeof showNetwork>>;
+
+export function networks({ store, objects }: NetworkDependencies): ExtraResource {
+  const { view } = store;
   const change = (fields: z.infer<typeof networkChange>): Result<ZoneNetwork> => {
     const old = networkOf(view);
     const given = Object.entries(fields).filter(([, value]) => value !== undefined);
@@ -87,7 +88,7 @@ export function networks({
     record: networkRecord,
     feature: 'networks',
     spec: networkChange,
-    show,
+    show: () => showNetwork({ store, objects }),
     change,
   });
 }

@@ -13,8 +13,12 @@ import {
   type SnapshotDependencies,
 } from '../../zone/scheduling/cluster-snapshot.ts';
 import { explainZoneConnection } from '../routing/zone-connection-explanation.ts';
-import { explainDeployment, type ExplanationDependencies } from './deployment-explanation.ts';
-import { apiVersion, refuse, reply } from '../extra-replies.ts';
+import {
+  explainDeployment,
+  type DeploymentExplanation,
+  type ExplanationDependencies,
+} from './deployment-explanation.ts';
+import { apiVersion, refuse, reply, type BuiltBy } from '../extra-replies.ts';
 import { jobOf } from '../../kinds/batch/batch-options.ts';
 
 /** Undefined when there is no such object. */
@@ -38,6 +42,14 @@ const EXPLAINERS: Readonly<Record<string, Explainer>> = {
 
 /** The maximum number of Events in a response; the newest are kept. */
 const EVENTS_LIMIT = 50;
+
+const explanationObject = (
+  namespace: string,
+  name: string,
+  status: DeploymentExplanation & { readonly events: ReturnType<typeof eventsAbout> },
+) => ({ kind: 'Explanation', apiVersion, metadata: { name, namespace }, status });
+
+export type ExplanationObject = BuiltBy<typeof explanationObject>;
 
 /** The name of an explanation is `pods.NAME`. */
 export const explanations = (deps: ExplanationDependencies): ExtraResource => ({
@@ -70,21 +82,14 @@ export const explanations = (deps: ExplanationDependencies): ExtraResource => ({
       const explained = await explainZoneConnection(deps, pod, asked, may);
       if ('code' in explained) return refuse(explained.code, explained.why);
       const status = { summary: explained.text, nodes: [], events: [] };
-      return reply({ kind: 'Explanation', apiVersion, metadata: { name, namespace }, status });
+      return reply(explanationObject(namespace, name, status));
     }
     const found = await EXPLAINERS[plural]!(deps, namespace, name.slice(dot + 1), may);
     if (found === undefined) {
       return refuse('not-found', `${plural} "${name.slice(dot + 1)}" not found`);
     }
-    return reply({
-      kind: 'Explanation',
-      apiVersion,
-      metadata: { name, namespace },
-      status: {
-        ...found.explanation,
-        events: eventsAbout(deps.objects.view, namespace, found.uids),
-      },
-    });
+    const events = eventsAbout(deps.objects.view, namespace, found.uids);
+    return reply(explanationObject(namespace, name, { ...found.explanation, events }));
   },
 });
 

@@ -6,7 +6,7 @@ import { CATCH_UP_TIMEOUT_MS, changeRecord } from '../../objects/users/record-ch
 import { credentialRecords, credentialsIn } from '../../objects/users/records.ts';
 import type { CredentialRecord } from '../../objects/users/records.ts';
 import { announceUsers, type UserMirrorDependencies } from '../../zone/users/user-mirror.ts';
-import { apiVersion, reply, timeText } from '../extra-replies.ts';
+import { apiVersion, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 
 const KINDS = {
   token: { kind: 'BearerToken', command: 'skein token list' },
@@ -28,6 +28,8 @@ function credentialObject(id: string, record: CredentialRecord, nowMs: number) {
     },
   };
 }
+
+export type CredentialObject = BuiltBy<typeof credentialObject>;
 
 /** Handles the verbs `list` and `delete`. */
 export const credentialHandler =

@@ -45,6 +45,25 @@ const invitationSpec = z.strictObject({
   add: z.boolean().optional(),
   ttlSeconds: z.int().min(1).max(2_592_000).optional(),
 });
+
+export interface Invitation {
+  readonly kind: 'Invitation';
+  readonly apiVersion: string;
+  readonly metadata: { readonly name: string };
+  readonly spec: Grant & { readonly user: string; readonly ttlSeconds: number };
+  readonly status: {
+    /** Absent if a role was added by somebody who could not grant the user's other roles. */
+    readonly link?: string;
+    readonly expiresAt?: string;
+    readonly roles?: readonly Grant[];
+    readonly certificateWarning?: string | undefined;
+    readonly endedLogins: number;
+    readonly replacedRoles?: readonly Grant[] | undefined;
+    readonly loginsWithoutRole?: number | undefined;
+    readonly pendingZones: readonly string[];
+  };
+}
+
 type Invited = z.infer<typeof invitationSpec> & { readonly name: string };
 
 /** What an invitation does to a user. */
@@ -206,7 +225,7 @@ async function invite(ports: UserDependencies, request: ExtraRequest): Promise<R
         added && countLogins(record.logins.filter(({ lacks }) => lacks?.includes(namespace))),
       pendingZones: endedLogins > 0 || add ? await announceUsers(ports) : [],
     },
-  });
+  } satisfies Invitation);
 }
 
 export const invitations = (ports: UserDependencies): ExtraResource => ({

@@ -28,7 +28,7 @@ import {
 import type { Login, UserRecord } from '../../objects/users/records.ts';
 import { announceUsers } from '../../zone/users/user-mirror.ts';
 import type { UpkeepDependencies } from '../../zone/users/user-upkeep.ts';
-import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 import { parseSpec } from '../zone-settings.ts';
 
 export interface UserDependencies extends UpkeepDependencies {
@@ -39,7 +39,31 @@ export interface UserDependencies extends UpkeepDependencies {
   /** The dashboard's URL, with these fields in its fragment. */
   readonly link: (fields: Readonly<Record<string, string>>) => string;
   /** What a kubeconfig needs to know about the peers and zones. */
-  readonly endpoints: () => object;
+  readonly endpoints: () => Pick<LoginStatus, 'peers' | 'zones'>;
+}
+
+export interface LoginStatus extends Grant {
+  readonly user: string;
+  /** Absent at peers of release 0.3.0. */
+  readonly roles?: readonly Grant[];
+  readonly token?: string;
+  readonly peers: readonly { readonly name: string; readonly server: string }[];
+  readonly zones: readonly {
+    readonly metadata: { readonly name: string };
+    readonly spec: {
+      readonly addresses?: readonly string[];
+      readonly apiAuthority?: string;
+      readonly serverName?: string;
+    };
+  }[];
+}
+
+/** The status after a user, a login or a credential was deleted. */
+export interface RevocationStatus {
+  /** The zones that have not confirmed the deletion. */
+  readonly pendingZones?: readonly string[];
+  /** After a role was taken away: whether the user has others. */
+  readonly hasRoles?: boolean;
 }
 
 type Reply = Promise<Result<ExtraReply>>;
@@ -91,7 +115,14 @@ async function signIn(ports: UserDependencies, request: ExtraRequest): Reply {
   const roles = shownRoles(rolesOfLogin(written.value!, login));
   if (!dryRun) await announceUsers(ports);
   const access = certificate === undefined && !dryRun ? { token } : {};
-  const status = { user: name, role, namespace, roles, ...access, ...ports.endpoints() };
+  const status: LoginStatus = {
+    user: name,
+    role,
+    namespace,
+    roles,
+    ...access,
+    ...ports.endpoints(),
+  };
   return reply({ kind: 'Login', apiVersion, metadata: { name: idOf(hash) }, status });
 }
 
@@ -107,7 +138,7 @@ async function signOut(ports: UserDependencies, { user, name }: ExtraRequest): R
     (present) => ok(present && withoutLogin(present, login.id)),
   );
   if (!written.ok) return written;
-  const status = { pendingZones: await announceUsers(ports) };
+  const status: RevocationStatus = { pendingZones: await announceUsers(ports) };
   return reply({ kind: 'Login', apiVersion, metadata: { name: login.id }, status });
 }
 
@@ -151,6 +182,8 @@ function userObject({ name, zone, record, roles }: ListedUser, nowMs: number) {
     },
   };
 }
+
+export type UserObject = BuiltBy<typeof userObject>;
 
 async function listUsers(
   { store, authorization, clock }: UserDependencies,
@@ -205,7 +238,7 @@ async function removeUser(
   const written = await changeRecord<UserRecord>(store, userRecords.at(name), change, behalf);
   if (!written.ok) return written;
   const hasRoles = written.value !== undefined;
-  const status = {
+  const status: RevocationStatus = {
     ...(namespace !== undefined && { hasRoles }),
     pendingZones: await announceUsers(ports),
   };

@@ -8,7 +8,7 @@ import type { ExtraResource } from '../../../api/extra-resources.ts';
 import { hasPassed, type ProbeResult, type ProbeStep } from '../../../node/health/probe-result.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { NodeParts } from '../../peer-parts.ts';
-import { apiVersion, refuse, reply } from '../../extra-replies.ts';
+import { apiVersion, refuse, reply, type BuiltBy } from '../../extra-replies.ts';
 import { canProbe, withResponse } from './probe-protocol.ts';
 import { step } from './probe-steps.ts';
 
@@ -82,14 +82,24 @@ export function probes(deps: ProbeResourceDependencies): ExtraResource {
       const results = await Promise.all(
         members.slice(0, NODES_LIMIT).map((member) => probe(member, named !== undefined)),
       );
-      const status = {
-        passed: results.every(hasPassed),
-        nodes: results
-          .map(({ node: name, steps }) => ({ name, steps }))
-          .sort((a, b) => a.name.localeCompare(b.name)),
-        omitted: members.length - results.length,
-      };
-      return reply({ apiVersion, kind: KIND, spec: spec.data, status });
+      return reply(probeObject(spec.data, results, members.length - results.length));
     },
   };
 }
+
+function probeObject(
+  spec: z.infer<typeof specSchema>,
+  results: readonly ProbeResult[],
+  omitted: number,
+) {
+  const status = {
+    passed: results.every(hasPassed),
+    nodes: results
+      .map(({ node: name, steps }) => ({ name, steps }))
+      .sort((a, b) => a.name.localeCompare(b.name)),
+    omitted,
+  };
+  return { apiVersion, kind: KIND, spec, status };
+}
+
+export type Probe = BuiltBy<typeof probeObject>;
