@@ -77,7 +77,7 @@ describe('the source', () => {
       'cli/compose/deploy/host-access.ts',
       'cli/dashboard/events.ts',
       'cli/client/zones/zone-choice.ts',
-      'cli/access/access-resources.ts',
+      'cli/access/revocation.ts',
       // A stored condition has no field for the detail, so the file that writes its message also reads it.
       'actors/objects/federation/run-once-zones.ts',
       'actors/zone/duties/sync-failure.ts',

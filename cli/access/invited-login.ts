@@ -5,37 +5,24 @@
 
 import { createClient } from '../client/client.ts';
 import { federationContexts, type FederationContexts } from '../client/zones/zone-contexts.ts';
-import type { KnownZone } from '../client/zones/zone-choice.ts';
 import type { PeerAccess } from '../client/kubeconfig/kubeconfig.ts';
-import { askOnce, type OpenedLink } from './sign-in-link.ts';
+import { askOnce, type OpenedLink, withPeer } from './sign-in-link.ts';
+import type { Grant, LoginStatus } from '../../actors/index.ts';
 
-export interface ShownRole {
-  readonly role: string;
-  readonly namespace: string;
-}
-
-interface LoginStatus extends ShownRole {
-  readonly user: string;
-  /** Absent at peers of release 0.3.0. */
-  readonly roles?: readonly ShownRole[];
-  readonly token?: string;
-  readonly peers: readonly { readonly name: string; readonly server: string }[];
-  readonly zones: readonly KnownZone[];
-}
-
-const roleText = ({ role, namespace }: ShownRole): string =>
+const roleText = ({ role, namespace }: Grant): string =>
   `the role ${role} in ${namespace === '' ? 'the whole cluster' : `namespace ${namespace}`}`;
 
-export const rolesText = (roles: readonly ShownRole[]): string => roles.map(roleText).join(' and ');
+export const rolesText = (roles: readonly Grant[]): string => roles.map(roleText).join(' and ');
 
 async function createLogin(
   entry: PeerAccess,
   invitation: string,
   spec: object,
 ): Promise<LoginStatus> {
-  const body = { apiVersion: 'skein.dev/v1', kind: 'Login', spec };
-  const request = { method: 'POST', path: '/apis/skein.dev/v1/logins', body };
-  return (await askOnce<{ status: LoginStatus }>({ ...entry, token: invitation }, request)).status;
+  const login = await withPeer({ ...entry, token: invitation }, ({ api }) =>
+    api.logins.create({ spec }),
+  );
+  return login.status;
 }
 
 export const redeemForToken = async (entry: PeerAccess, invitation: string): Promise<string> =>

@@ -4,7 +4,7 @@
 //   https://HOST/ui/#invite=SECRET.NAME                  the published name, with a certificate that the system trusts
 
 import { createHash, X509Certificate } from 'node:crypto';
-import { createClient, type Request } from '../client/client.ts';
+import { createClient, type Request, type Client } from '../client/client.ts';
 import type { PeerAccess } from '../client/kubeconfig/kubeconfig.ts';
 import { isNotFound, refused, wrongUsage, type CommandFailure } from '../shell/failure.ts';
 
@@ -20,11 +20,14 @@ export interface OpenedLink {
   readonly invitation: string | undefined;
 }
 
-/** Sends one request, on a connection of its own. */
-export function askOnce<T>(peer: PeerAccess, request: Request): Promise<T> {
+/** Runs `work` on a connection of its own. */
+export function withPeer<T>(peer: PeerAccess, work: (client: Client) => Promise<T>): Promise<T> {
   const client = createClient({ peers: [peer], mayMoveOn: false, note: () => undefined });
-  return client.json<T>(request).finally(client.close);
+  return work(client).finally(client.close);
 }
+
+export const askOnce = <T>(peer: PeerAccess, request: Request): Promise<T> =>
+  withPeer(peer, (client) => client.json<T>(request));
 
 const askOffer = (peer: PeerAccess): Promise<Pick<OpenedLink, 'authority' | 'issuers'>> =>
   askOnce<OpenedLink>(peer, { path: SIGN_IN_PATH }).catch((error: CommandFailure) => {

@@ -8,16 +8,10 @@ export async function isAllowed(
   client: Client,
   resourceAttributes: ResourceAttributes,
 ): Promise<boolean> {
-  const { status } = await client.json<{ readonly status: { readonly allowed: boolean } }>({
-    method: 'POST',
-    path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
-    body: {
-      apiVersion: 'authorization.k8s.io/v1',
-      kind: 'SelfSubjectAccessReview',
-      spec: { resourceAttributes },
-    },
+  const { status } = await client.api.selfSubjectAccessReviews.create({
+    spec: { resourceAttributes },
   });
-  return status.allowed;
+  return status?.allowed === true;
 }
 
 /** For a command that would otherwise be refused halfway. `action` completes "Only a cluster administrator may". */

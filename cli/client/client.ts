@@ -6,6 +6,7 @@ import { CommandFailure, EXIT, unreachablePeer } from '../shell/failure.ts';
 import type { PeerAccess } from './kubeconfig/kubeconfig.ts';
 import { ConnectionFailure, RESPONSE_TIMEOUT_MS, type Request } from './api-transport.ts';
 import { delay, SYSTEM_PORTS, type CommandPorts } from './command-ports.ts';
+import { type Api, createApi } from './api/api.ts';
 
 export { headersOf, type Request } from './api-transport.ts';
 export { tlsOf } from './https-transport.ts';
@@ -19,7 +20,8 @@ const RESPONSE_LIMIT_BYTES = 256 * 1024 * 1024;
 export type Json = Readonly<Record<string, unknown>>;
 
 export interface Client {
-  /** Returns the JSON answer. Throws a CommandFailure: the API's error, or unreachable. */
+  readonly api: Api;
+  /** For paths that are only known at run time. Returns the JSON answer. Throws a CommandFailure: the API's error, or unreachable. */
   readonly json: <T = Json>(request: Request) => Promise<T>;
   /** Returns the answer as a stream, which ends when `signal` aborts. */
   readonly stream: (request: Request, signal?: AbortSignal) => Promise<IncomingMessage>;
@@ -128,6 +130,12 @@ function refusal(code: number, text: string, peer: PeerAccess): CommandFailure {
   );
 }
 
+/** The typed API sends its requests through `json`, so a client that wraps `json` needs a new one. */
+export const withApi = (client: Omit<Client, 'api'>): Client => ({
+  ...client,
+  api: createApi(client.json),
+});
+
 /** Connects only when needed, and keeps connections for later requests until `close`. */
 export function createClient(options: ClientOptions): Client {
   const { clock, createTransport } = options.ports ?? SYSTEM_PORTS;
@@ -220,7 +228,7 @@ export function createClient(options: ClientOptions): Client {
     return open(request, signal, retries - 1);
   };
 
-  return {
+  return withApi({
     json: async <T>(request: Request) => {
       const response = await open(request);
       const text = await readText(clock, response, request.timeoutMs).catch((error: unknown) => {
@@ -234,5 +242,5 @@ export function createClient(options: ClientOptions): Client {
     note: options.note,
     clock,
     close: transport.close,
-  };
+  });
 }

@@ -13,11 +13,8 @@ export async function listFindings(
   namespace: string,
   query: Readonly<Record<string, string>> = {},
 ): Promise<readonly FindingObject[]> {
-  const within = namespace === '' ? '' : `/namespaces/${encodeURIComponent(namespace)}`;
-  const path = `/apis/skein.dev/v1${within}/findings?${new URLSearchParams(query).toString()}`;
   try {
-    const request = { path, timeoutMs: FINDINGS_TIMEOUT_MS };
-    return (await client.json<{ readonly items: readonly FindingObject[] }>(request)).items;
+    return await client.api.findings(namespace).list({ query, timeoutMs: FINDINGS_TIMEOUT_MS });
   } catch (error) {
     if (!isNotFound(error)) throw error;
     throw refused(

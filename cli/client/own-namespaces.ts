@@ -6,14 +6,8 @@ import type { Session } from './session.ts';
 
 /** The context's namespace, and those in which an invitation has given the user a role. */
 async function ownNamespaces({ client, namespace }: Session): Promise<readonly string[]> {
-  const review = await client
-    .json<{ readonly status: { readonly userInfo: { readonly groups?: readonly string[] } } }>({
-      method: 'POST',
-      path: '/apis/authentication.k8s.io/v1/selfsubjectreviews',
-      body: { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' },
-    })
-    .catch(() => undefined);
-  const granted = (review?.status.userInfo.groups ?? []).map(
+  const review = await client.api.selfSubjectReviews.create({}).catch(() => undefined);
+  const granted = (review?.status?.userInfo?.groups ?? []).map(
     (group) => grantIn(group)?.namespace ?? '',
   );
   return [...new Set([namespace, ...granted])].filter((one) => one !== '');

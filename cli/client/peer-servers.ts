@@ -2,6 +2,7 @@
 
 import { networkInterfaces } from 'node:os';
 import type { Client } from './client.ts';
+import type { PeerObject } from '../../actors/index.ts';
 
 export interface PeerServer {
   readonly name: string;
@@ -11,8 +12,8 @@ export interface PeerServer {
 }
 
 interface ListedPeer {
-  readonly metadata?: { readonly name?: string };
-  readonly status?: { readonly state?: string; readonly api?: string; readonly publicApi?: string };
+  readonly metadata?: Partial<PeerObject['metadata']>;
+  readonly status?: Partial<PeerObject['status']>;
 }
 
 /** `here`: for this computer. `elsewhere`: for a kubeconfig or a credential that is taken to another one. */
@@ -46,8 +47,5 @@ export function serversOf(
 }
 
 export async function peerServers(client: Client, use: ServerUse): Promise<readonly PeerServer[]> {
-  const { items } = await client.json<{ readonly items: readonly ListedPeer[] }>({
-    path: '/apis/skein.dev/v1/peers',
-  });
-  return serversOf(items, client.peer().server, use);
+  return serversOf(await client.api.peers.list(), client.peer().server, use);
 }

@@ -60,14 +60,16 @@ export interface Session {
   readonly close: () => void;
 }
 
+/** What an operation works with. It gets its options as typed values, and never sees the command line. */
+export interface OperationContext {
+  readonly client: Client;
+  readonly terminal: Terminal;
+}
+
 export interface ZonePart {
   readonly zone: string;
   /** A failure if the zone cannot be reached. */
   readonly client: Client | CommandFailure;
-}
-
-interface PeerObject {
-  readonly status?: { readonly api?: string; readonly publicApi?: string };
 }
 
 /** Asks the known peers for the address of the peer with this name. */
@@ -78,9 +80,8 @@ async function locate(
 ) {
   const client = createClient({ ...options, peers, mayMoveOn: true });
   try {
-    const path = `/apis/skein.dev/v1/peers/${encodeURIComponent(name)}`;
-    const { status } = await client.json<PeerObject>({ path });
-    if (status?.api !== undefined && status.api !== '') {
+    const { status } = await client.api.peers.get(name);
+    if (status.api !== undefined && status.api !== '') {
       const listed =
         status.publicApi === undefined ? [] : await peerServers(client, 'here').catch(() => []);
       return {

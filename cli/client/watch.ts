@@ -7,8 +7,9 @@
 import type { IncomingMessage } from 'node:http';
 import type { Client } from './client.ts';
 import { delay, repeatUntilAborted } from './command-ports.ts';
-import { asFailure, CommandFailure, EXIT, refused } from '../shell/failure.ts';
+import { asFailure, CommandFailure, refused, isOutage } from '../shell/failure.ts';
 import { pathOf, type Resource } from './resources.ts';
+import { type ListOf, withQuery } from './api/collection.ts';
 
 /** The fields that are read from any object. */
 export interface ApiObject {
@@ -36,10 +37,7 @@ export interface ApiObject {
   readonly status?: Readonly<Record<string, unknown>>;
 }
 
-export interface ApiList<T = ApiObject> {
-  readonly metadata?: { readonly resourceVersion?: string; readonly continue?: string };
-  readonly items: readonly T[];
-}
+export type ApiList<T = ApiObject> = ListOf<T>;
 
 export interface WatchEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED' | 'BOOKMARK' | 'ERROR';
@@ -60,17 +58,6 @@ const AWAITED: Readonly<Record<string, string>> = {
   'kubernetes.io/pv-protection': 'a claim is still bound to the volume',
   foregroundDeletion: 'its dependents are still there',
 };
-
-/** The path with the query; empty values are omitted. */
-export function withQuery(
-  path: string,
-  query: Readonly<Record<string, string | number | boolean | undefined>>,
-): string {
-  const pairs = Object.entries(query).filter(([, value]) => value !== undefined && value !== '');
-  const texts = pairs.map(([key, value]): [string, string] => [key, String(value)]);
-  const text = new URLSearchParams(texts).toString();
-  return text === '' ? path : `${path}?${text}`;
-}
 
 /** Returns the lines that are not empty, until the stream ends or breaks. */
 export async function* linesOf(response: IncomingMessage): AsyncGenerator<string> {
@@ -133,8 +120,6 @@ export async function* watchOnce(
 
 const isExpired = (error: unknown): boolean =>
   error instanceof CommandFailure && error.status?.code === 410;
-const isUnreachable = (error: unknown): boolean =>
-  error instanceof CommandFailure && error.exitCode === EXIT.unreachable;
 
 export interface UntilOptions {
   readonly resource: Resource;
@@ -185,7 +170,7 @@ export async function waitUntil(
         }
       } catch (error) {
         if (signal.aborted) break;
-        if (isUnreachable(error)) obstacle = asFailure(error).message;
+        if (isOutage(error)) obstacle = asFailure(error).message;
         else if (!isExpired(error)) throw asFailure(error);
       }
       await delay(client.clock, RETRY_MS, signal).catch(() => undefined);
@@ -233,7 +218,7 @@ export async function* watchFrom(
       }
     } catch (error) {
       if (interrupted.aborted) return;
-      if (!isUnreachable(error) && !isExpired(error)) throw error;
+      if (!isOutage(error) && !isExpired(error)) throw error;
       if (isExpired(error)) version = '';
       else client.note(`${asFailure(error).message} Still trying.`);
     }

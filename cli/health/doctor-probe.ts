@@ -3,22 +3,7 @@
 import { once } from 'node:events';
 import type { Client } from '../client/client.ts';
 import { isNotFound, refused } from '../shell/failure.ts';
-
-interface ProbeStep {
-  readonly outcome: 'passed' | 'failed' | 'warning' | 'skipped';
-  readonly message: string;
-  readonly remedy?: string;
-}
-
-/** An object of kind Probe in skein.dev/v1. */
-export interface Probe {
-  readonly status: {
-    readonly passed: boolean;
-    readonly nodes: readonly { readonly name: string; readonly steps: readonly ProbeStep[] }[];
-    /** The number of nodes that were skipped because of the limit for one probe. */
-    readonly omitted: number;
-  };
-}
+import type { Probe } from '../../actors/index.ts';
 
 /** Longer than the peer's own timeout for probing a node. */
 const PROBE_TIMEOUT_MS = 90_000;
@@ -34,16 +19,11 @@ export async function requestProbe(
   node: string | undefined,
   interrupted: AbortSignal,
 ): Promise<Probe> {
-  const request = {
-    method: 'POST',
-    path: '/apis/skein.dev/v1/probes',
-    body: { apiVersion: 'skein.dev/v1', kind: 'Probe', spec: { node } },
-    timeoutMs: PROBE_TIMEOUT_MS,
-  };
+  const request = client.api.probes.create({ spec: { node } }, { timeoutMs: PROBE_TIMEOUT_MS });
   const interruption = once(interrupted, 'abort').then(() => {
     throw refused('Interrupted. The peers finish the probe and remove its pods.');
   });
-  return Promise.race([client.json<Probe>(request), interruption]).catch((error: unknown) => {
+  return Promise.race([request, interruption]).catch((error: unknown) => {
     if (!isNotFound(error)) throw error;
     throw refused(
       'The Skein version of this peer does not support the probe: upgrade it, or use an upgraded peer with --peer NAME.',

@@ -2,14 +2,15 @@
 
 import type { Forecast } from '../../actors/index.ts';
 import { formatTable } from '../output/table.ts';
-import { priceText, replicasText, type Evacuation } from '../zones/commands/evacuate.ts';
+import type { EvacuationOfAnyRelease as Evacuation } from '../client/api/zone-resources.ts';
+import { priceText, replicasText } from '../zones/evacuation-text.ts';
 
 type Status = Evacuation['status'];
 
 function stopRows({ stops = [], stays = [], staying = 0 }: Status): readonly (readonly string[])[] {
   const others = stays.filter(({ isNamed }) => isNamed !== true);
   return [
-    ...stops.map(({ kind, namespace, name, why, remedy }) => [
+    ...stops.map(({ kind, namespace, name, why = '', remedy = '' }) => [
       `${kind} ${namespace}/${name}`,
       why,
       remedy,

@@ -2,8 +2,11 @@
 
 import { readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import type { BuildBackend } from '../compose/build/build-command.ts';
+
 import { blobOf, unpackArchive, type ArchivedBlob, type SavedImage } from './image-archive.ts';
+
+/** Without the buildx plugin, Docker has BuildKit built in before release 23, and only its legacy builder since. */
+export type BuildBackend = 'buildx' | 'docker-buildkit' | 'docker-legacy' | 'podman' | 'buildah';
 
 export interface ExportedImage {
   /** Its content is in memory. */

@@ -2,9 +2,9 @@
 
 import type { ImageHandoverStatus } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
-import type { Invocation } from '../shell/command.ts';
 import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
+import type { OperationContext } from '../client/session.ts';
 
 /** Longer than the peer waits for the transfers. */
 const RESPONSE_TIMEOUT_MS = 180_000;
@@ -22,25 +22,17 @@ export const requestImageHandover = (
   client: Client,
   spec: ImageOwner & { readonly timeoutSeconds?: number },
 ): Promise<ImageHandoverStatus | undefined> =>
-  client
-    .json<{ readonly status: ImageHandoverStatus }>({
-      method: 'POST',
-      path: '/apis/skein.dev/v1/imagehandovers',
-      body: { apiVersion: 'skein.dev/v1', kind: 'ImageHandover', spec },
-      timeoutMs: RESPONSE_TIMEOUT_MS,
-    })
-    .then(
-      ({ status }) => status,
-      (error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error as Error)),
-    );
+  client.api.imageHandovers.create({ spec }, { timeoutMs: RESPONSE_TIMEOUT_MS }).then(
+    ({ status }) => status,
+    (error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error as Error)),
+  );
 
 /** Refuses if an image would be lost. With `isForced`, it does not wait for transfers, and only warns. */
 export async function handOverImages(
-  { session, terminal }: Pick<Invocation, 'session' | 'terminal'>,
+  { client, terminal }: OperationContext,
   owner: ImageOwner,
   isForced: boolean,
 ): Promise<void> {
-  const { client } = await session();
   const spec = { ...owner, ...(isForced && { timeoutSeconds: 0 }) };
   const status = await requestImageHandover(client, spec).catch((error: unknown) => {
     if (!isForced && !isForbidden(error)) throw error;

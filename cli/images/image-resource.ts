@@ -1,46 +1,29 @@
 // Chooses the API resource for loaded images: that of the zone, or for a user without that right, that of a namespace.
 
-import type { Node } from 'kubernetes-types/core/v1.d.ts';
-import type { Client, Request } from '../client/client.ts';
+import type { Client } from '../client/client.ts';
 import { asFailure, isForbidden, isNotFound, refused } from '../shell/failure.ts';
-
-const ROOT = '/apis/skein.dev/v1';
-
-interface LoadedList {
-  readonly items: readonly {
-    readonly metadata: { readonly name: string };
-    readonly spec: { readonly image: string; readonly digest: string };
-  }[];
-  /** Only in the list of a namespace. */
-  readonly architectures?: readonly string[];
-}
+import type { Api } from '../client/api/api.ts';
+import type { LoadedImageList } from '../client/api/image-resources.ts';
+import type { RequestOptions } from '../client/api/collection.ts';
 
 export interface ImageResource {
-  readonly kind: 'LoadedImage' | 'NamespaceImage';
-  readonly list: () => Promise<LoadedList>;
+  readonly kind: string;
+  readonly list: () => Promise<LoadedImageList>;
   readonly create: <Status>(spec: object) => Promise<Status>;
   readonly remove: (name: string) => Promise<unknown>;
 }
 
-function resourceAt(client: Client, kind: ImageResource['kind'], request: Request): ImageResource {
-  return {
-    kind,
-    list: () => client.json<LoadedList>(request),
-    create: async <Status>(spec: object) => {
-      const body = { apiVersion: 'skein.dev/v1', kind, spec };
-      return (await client.json<{ status: Status }>({ ...request, method: 'POST', body })).status;
-    },
-    remove: (name) =>
-      client.json({ ...request, method: 'DELETE', path: `${request.path}/${name}` }),
-  };
-}
+const resourceOf = (images: Api['loadedImages'], options: RequestOptions = {}): ImageResource => ({
+  kind: images.kind,
+  list: () => images.listing(options),
+  create: async <Status>(spec: object) =>
+    (await images.create<{ status: Status }>({ spec }, options)).status,
+  remove: (name) => images.delete(name, options),
+});
 
 /** Each zone has its own loaded images, also for a spread namespace. */
-const imagesOfNamespace = (client: Client, namespace: string): ImageResource =>
-  resourceAt(client, 'NamespaceImage', {
-    path: `${ROOT}/namespaces/${encodeURIComponent(namespace)}/namespaceimages`,
-    isOfOwnZone: true,
-  });
+const imagesOfNamespace = ({ api }: Client, namespace: string): ImageResource =>
+  resourceOf(api.namespaceImages(namespace), { isOfOwnZone: true });
 
 /** A peer of release 0.3 or earlier lacks the resource. */
 const isUnavailable = (error: unknown): boolean => isForbidden(error) || isNotFound(error);
@@ -52,7 +35,7 @@ export async function withImageResource<T>(
   work: (images: ImageResource) => Promise<T>,
 ): Promise<T> {
   try {
-    return await work(resourceAt(client, 'LoadedImage', { path: `${ROOT}/loadedimages` }));
+    return await work(resourceOf(client.api.loadedImages));
   } catch (error) {
     if (!isForbidden(error)) throw error;
     const { message, status } = asFailure(error);
@@ -84,12 +67,11 @@ export async function listArchitectures(
   namespace: string | undefined,
   isOfAllZones: boolean = false,
 ): Promise<readonly string[]> {
-  const { items } = await client
-    .json<{ readonly items: readonly Node[] }>({ path: '/api/v1/nodes', isOfAllZones })
-    .catch((error: unknown) =>
-      isForbidden(error) ? { items: [] } : Promise.reject(error as Error),
-    );
-  const listed = items.flatMap(({ metadata }) => metadata?.labels?.['kubernetes.io/arch'] ?? []);
+  const nodes = await client.api.nodes.list({ isOfAllZones }).catch((error: unknown) => {
+    if (!isForbidden(error)) throw error;
+    return [];
+  });
+  const listed = nodes.flatMap(({ metadata }) => metadata.labels?.['kubernetes.io/arch'] ?? []);
   const isListed = listed.length > 0 || namespace === undefined;
   return [...new Set(isListed ? listed : await namespaceArchitectures(client, namespace))].sort();
 }

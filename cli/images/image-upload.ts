@@ -3,34 +3,20 @@
 //   does the zone store it already? --> the blobs that no peer has, in chunks --> its name --> wait for two replicas
 
 import { createReadStream } from 'node:fs';
-import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { namespaceOfImage } from '../../actors/index.ts';
+import { namespaceOfImage, type BlobStatus, type ReplicaStatus } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { CommandFailure } from '../shell/failure.ts';
 import { throwIfInterrupted, type ArchivedBlob, type ArchivedImage } from './image-archive.ts';
 import { withImageResource, type ImageResource } from './image-resource.ts';
+import { waitFor } from '../client/waiting.ts';
 
 /** In base64, a chunk is still within the API's limit for a body. */
 const CHUNK_BYTES = 2 << 20;
 const REPLICATION_TIMEOUT_MS = 120_000;
 const REPLICATION_RETRY_MS = 100;
 const BAD_REQUEST = 400;
-
-interface BlobStatus {
-  readonly hereBytes: number;
-  /** The peer is still copying the blob from another machine. */
-  readonly isFetching?: boolean;
-}
-
-interface ReplicaStatus {
-  /** The machines that have just confirmed that they store the image. */
-  readonly holders: readonly string[];
-  readonly desiredReplicas: number;
-  /** The number of machines that are up and can store images. */
-  readonly availableMachines: number;
-}
 
 /** Undefined from a peer of release 0.2, which knows neither this request, nor `fetch`, nor compressed chunks. */
 const requestReplicas = (
@@ -80,28 +66,27 @@ async function sendBlob(
 
 /** Returns a warning if the image has too few replicas in the end. */
 async function awaitReplicas(
+  client: Client,
   request: () => Promise<ReplicaStatus | undefined>,
   name: string,
   interrupted: AbortSignal,
 ): Promise<string | undefined> {
-  const timeout = AbortSignal.timeout(REPLICATION_TIMEOUT_MS);
-  for (;;) {
-    const status = await request();
-    if (status === undefined) {
-      return `the peer runs an earlier release, and cannot confirm that a second machine stores ${name}: check with skein images`;
-    }
-    const { holders, desiredReplicas, availableMachines } = status;
-    if (holders.length >= desiredReplicas) return undefined;
-    const stored = `${name} is stored only on ${holders[0] ?? 'the machine that received it'}`;
-    if (holders.length >= availableMachines) {
-      return `${stored}, because no other machine with containerd is up`;
-    }
-    if (timeout.aborted) {
-      return `${stored} after ${REPLICATION_TIMEOUT_MS / 1_000} s: keep that machine up until skein images lists a second one`;
-    }
-    throwIfInterrupted(interrupted);
-    await delay(REPLICATION_RETRY_MS);
+  const status = await waitFor(client, interrupted, request, {
+    until: (found) =>
+      found === undefined ||
+      found.holders.length >= Math.min(found.desiredReplicas, found.availableMachines),
+    intervalMs: REPLICATION_RETRY_MS,
+    timeoutMs: REPLICATION_TIMEOUT_MS,
+  });
+  if (status === undefined) {
+    return `the peer runs an earlier release, and cannot confirm that a second machine stores ${name}: check with skein images`;
   }
+  const { holders, desiredReplicas, availableMachines } = status;
+  if (holders.length >= desiredReplicas) return undefined;
+  const stored = `${name} is stored only on ${holders[0] ?? 'the machine that received it'}`;
+  return holders.length >= availableMachines
+    ? `${stored}, because no other machine with containerd is up`
+    : `${stored} after ${REPLICATION_TIMEOUT_MS / 1_000} s: keep that machine up until skein images lists a second one`;
 }
 
 interface Upload {
@@ -111,6 +96,7 @@ interface Upload {
 }
 
 async function uploadTo(
+  client: Client,
   images: ImageResource,
   { digest, blobs }: ArchivedImage,
   name: string,
@@ -126,7 +112,7 @@ async function uploadTo(
     }
     await images.create({ image: name, digest });
   }
-  const warning = await awaitReplicas(request, name, interrupted);
+  const warning = await awaitReplicas(client, request, name, interrupted);
   return { sent, ...(warning !== undefined && { warning }) };
 }
 
@@ -137,7 +123,7 @@ export const uploadImage = (
   interrupted: AbortSignal,
 ): Promise<Upload> =>
   withImageResource(client, namespaceOfImage(name), (images) =>
-    uploadTo(images, image, name, interrupted),
+    uploadTo(client, images, image, name, interrupted),
   );
 
 /**

@@ -10,11 +10,8 @@ import { formatHostPort } from '../../mesh/index.ts';
 import { mapConcurrently } from '../../runtime/index.ts';
 import { assertAdministrator } from '../client/access-review.ts';
 import type { Session } from '../client/session.ts';
-import { loginCommand } from '../access/commands/login.ts';
-import { STATUS_PATH, type PeerStatus } from '../health/commands/status.ts';
 import { knownZones } from '../client/zones/zone-choice.ts';
 import { kubeconfigPaths } from '../client/kubeconfig/kubeconfig.ts';
-import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
 import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
 import { checkNames, checkVersion, isTranslated, joinCandidates, loginNameOf } from './add-plan.ts';
@@ -23,6 +20,7 @@ import { CONCURRENCY, inspectAll, progressOf } from './machine-list.ts';
 import { readArchives, releaseFinder } from './releases.ts';
 import { apiSponsor, peerIdOf, sshSponsor, type Sponsor } from './sponsor.ts';
 import { quote, type Connections } from './ssh.ts';
+import { logIn } from '../access/logging-in.ts';
 
 /** The lines of `skein install` that only repeat a success, advise root, or hold a token. */
 const UNSHOWN = /^(ok |skip |`systemctl status|`skein token create|To add a machine)|--token /;
@@ -48,7 +46,7 @@ async function currentCluster({
   if (path === undefined) return undefined;
   try {
     const opened = await session();
-    await opened.client.json({ path: STATUS_PATH });
+    await opened.client.api.peerStatuses.get('self');
     return opened;
   } catch (error) {
     const { exitCode, message } = asFailure(error);
@@ -71,7 +69,7 @@ async function findTarget(
     ({ peer }) => peer !== undefined && (zone ?? peer.zone) === peer.zone,
   );
   if (current === undefined) return { sponsor: member && sshSponsor(member.remote) };
-  const { status } = await current.client.json<PeerStatus>({ path: STATUS_PATH });
+  const { status } = await current.client.api.peerStatuses.get('self');
   if (zone === undefined || zone === status.zone) return { sponsor: apiSponsor(current.client) };
   const exists = (await knownZones(current.client)).some(({ metadata }) => metadata.name === zone);
   if (!exists)
@@ -121,16 +119,13 @@ async function signIn(invocation: Invocation, { remote }: Inspected): Promise<vo
       await remote.run(`${OWN_SKEIN} user invite ${quote(name)} --role admin --ttl 15m`),
     ) ?? [];
   const file = args.text('kubeconfig') ?? (terminal.environment['SKEIN_KUBECONFIG'] || undefined);
-  const words = [link ?? '', ...(file === undefined ? [] : [`--kubeconfig=${file}`])];
-  await loginCommand
-    .run({ ...invocation, command: loginCommand, args: parseArguments(loginCommand, words) })
-    .catch((error: unknown) => {
-      const { exitCode, message } = asFailure(error);
-      throw new CommandFailure(
-        exitCode,
-        `The cluster runs, but this computer is not signed in: ${message}\nOpen the port 6443 for it, and run this command again.`,
-      );
-    });
+  await logIn(terminal, { link: link ?? '', file }).catch((error: unknown) => {
+    const { exitCode, message } = asFailure(error);
+    throw new CommandFailure(
+      exitCode,
+      `The cluster runs, but this computer is not signed in: ${message}\nOpen the port 6443 for it, and run this command again.`,
+    );
+  });
 }
 
 export async function addMachines(invocation: Invocation, connections: Connections): Promise<void> {

@@ -1,11 +1,11 @@
 // Finds out over SSH what a machine is and which peer it has, and sends it an executable.
 
-import type { PeerStatus } from '../health/commands/status.ts';
 import { PROGRAM } from './service/service-program.ts';
 import { UNIT_FILE } from './service/systemd.ts';
 import { refused } from '../shell/failure.ts';
 import type { Release } from './releases.ts';
 import type { Remote } from './ssh.ts';
+import type { PeerStatus } from '../../actors/index.ts';
 
 /** Beside the program, because temporary directories are often mounted with noexec. */
 const UPLOAD = `${PROGRAM}.upload`;

@@ -1,9 +1,9 @@
 // The member through which new machines join a zone: reached through the API, or over SSH.
 
 import type { Client } from '../client/client.ts';
-import { PEERS_PATH, type PeerObject } from '../health/commands/peers.ts';
 import { OWN_SKEIN } from './inspection.ts';
 import { quote, type Remote } from './ssh.ts';
+import type { PeerObject } from '../../actors/index.ts';
 
 /** Packages are installed before a token is created, so it is used at once. */
 const TOKEN_TTL_SECONDS = 900;
@@ -19,7 +19,7 @@ const present = ({ items }: { readonly items: readonly PeerObject[] }): readonly
   items.filter(({ status }) => status?.state !== 'left' && status?.state !== 'removed');
 
 export const apiSponsor = (client: Client): Sponsor => ({
-  members: async () => present(await client.json({ path: PEERS_PATH, isOfOwnZone: true })),
+  members: async () => present(await client.api.peers.listing({ isOfOwnZone: true })),
   createToken: async (newZone) => {
     const spec = {
       ttlSeconds: TOKEN_TTL_SECONDS,

@@ -1,7 +1,6 @@
 // Upgrades a zone from machine to machine over SSH, for peers of releases that cannot upgrade themselves.
 
 import type { Client } from '../client/client.ts';
-import type { PeerObject } from '../health/commands/peers.ts';
 import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { removeUpload, sendRelease } from './inspection.ts';
@@ -10,6 +9,7 @@ import { pollUntil } from './polling.ts';
 import type { Release } from './releases.ts';
 import { apiSponsor, peerIdOf } from './sponsor.ts';
 import { openConnections } from './ssh.ts';
+import type { PeerObject } from '../../actors/index.ts';
 
 const RETURN_TIMEOUT_MS = 300_000;
 

@@ -1,9 +1,8 @@
 // Upgrades zones: uploads the releases, and follows the rollout that each zone carries out itself.
 
-import type { CheckResult, RolloutObject } from '../../actors/index.ts';
+import type { RolloutObject } from '../../actors/index.ts';
 import { assertAdministrator } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
-import { DIAGNOSIS_PATH } from '../health/commands/doctor.ts';
 import {
   ROLLOUT_PATH,
   ROLLOUTS_PATH,
@@ -148,11 +147,8 @@ async function upgradeByRollouts(
 
 /** A doctor that cannot be asked must not prevent the upgrade that repairs it. */
 async function warnOfTunnels(client: Client, terminal: Terminal): Promise<void> {
-  const diagnosis = await client
-    .json<{ readonly status: { readonly findings: readonly CheckResult[] } }>({
-      path: DIAGNOSIS_PATH,
-      timeoutMs: DIAGNOSIS_TIMEOUT_MS,
-    })
+  const diagnosis = await client.api.diagnoses
+    .get('self', { timeoutMs: DIAGNOSIS_TIMEOUT_MS })
     .catch(() => undefined);
   const names = new Set(
     diagnosis?.status.findings

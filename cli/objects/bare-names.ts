@@ -6,8 +6,9 @@ import type { Client } from '../client/client.ts';
 import { listEverywhere } from '../client/own-namespaces.ts';
 import { pathOf } from '../client/resources.ts';
 import type { Session } from '../client/session.ts';
-import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
 import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
+import { withQuery } from '../client/api/collection.ts';
 
 /** A pod comes first, because a bare name means a pod in kubectl. */
 const KINDS = ['pod', 'deployment', 'statefulset', 'daemonset', 'cronjob', 'job', 'service'];

@@ -6,7 +6,8 @@ import type { Invocation } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import type { Found } from '../output/object-output.ts';
 import { groupVersion, pathOf, targetsOf, type Target } from '../client/resources.ts';
-import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
+import { withQuery } from '../client/api/collection.ts';
 
 /** The page size for long lists. */
 const PAGE = 500;

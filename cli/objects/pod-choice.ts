@@ -3,8 +3,9 @@
 import { asFailure, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import { pathOf } from '../client/resources.ts';
 import type { Session } from '../client/session.ts';
-import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
 import { elsewhereText, findNamed } from './bare-names.ts';
+import { withQuery } from '../client/api/collection.ts';
 
 interface Expression {
   readonly key: string;

@@ -5,8 +5,9 @@ import { wrongUsage } from '../shell/failure.ts';
 import type { Found } from '../output/object-output.ts';
 import { OUTPUT_HELP, objectPrinter } from '../output/object-printer.ts';
 import { fullName, pathOf } from '../client/resources.ts';
-import { withQuery, type ApiObject } from '../client/watch.ts';
+import type { ApiObject } from '../client/watch.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
+import { withQuery } from '../client/api/collection.ts';
 
 export const writeFlags: FlagDefinitions = {
   'dry-run': {

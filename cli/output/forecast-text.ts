@@ -9,12 +9,7 @@ export const fetchForecast = async (
   client: Client,
   type: 'machine' | 'zone',
   name: string,
-): Promise<Forecast> =>
-  (
-    await client.json<{ readonly status: Forecast }>({
-      path: `/apis/skein.dev/v1/lossforecasts/${encodeURIComponent(`${type}.${name}`)}`,
-    })
-  ).status;
+): Promise<Forecast> => (await client.api.lossForecasts.get(`${type}.${name}`)).status;
 
 /** One row for each workload and claim, and the remedies below. */
 export function forecastText(

@@ -30,6 +30,13 @@ function withoutManagers(object: ApiObject): ApiObject {
 }
 
 /** An object and the API resource of its kind. */
+/** The value itself for `-o json` and `-o yaml`, and otherwise its text for people. */
+export const formatResult = <T>(
+  value: T,
+  format: OutputFormat,
+  text: (value: T) => string,
+): string => (format === 'json' || format === 'yaml' ? formatValue(value, format) : text(value));
+
 export interface Found {
   readonly resource: Resource;
   readonly object: ApiObject;
@@ -52,4 +59,21 @@ export function formatObjects(
       .join('');
   }
   return formatValue(documentOf(objects, isOne), format);
+}
+
+/** A list of a resource of skein.dev, for `-o json`, `-o yaml` and `-o name`. */
+export function formatSkeinObjects(
+  singular: string,
+  objects: readonly ApiObject[],
+  format: 'json' | 'yaml' | 'name',
+): string {
+  if (format === 'name')
+    return objects.map(({ metadata }) => `${singular}.skein.dev/${metadata?.name}\n`).join('');
+  return formatValue(
+    documentOf(
+      objects.map((object) => ({ object })),
+      false,
+    ),
+    format,
+  );
 }

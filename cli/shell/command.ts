@@ -48,6 +48,8 @@ export interface Command {
   readonly flags: FlagDefinitions;
   /** Commands that ask a peer accept --peer, --kubeconfig and --context. */
   readonly asksPeer: boolean;
+  /** The command changes nothing and may print for ever, so it ends when nobody reads its output. */
+  readonly endsWhenUnread?: true;
   readonly examples?: readonly string[];
   /** Returns the exit code, or nothing for success. Throws failures. */
   readonly run: (invocation: Invocation) => Promise<number | void>;

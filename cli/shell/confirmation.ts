@@ -2,7 +2,7 @@
 
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
-import { refused } from './failure.ts';
+import { refused, wrongUsage } from './failure.ts';
 import type { Terminal } from './terminal.ts';
 
 /** Whether the answer is `yes`. */
@@ -19,6 +19,19 @@ export async function agrees(terminal: Terminal, question: string): Promise<bool
 /** Throws unless the answer is `yes`. */
 export async function confirm(terminal: Terminal, question: string): Promise<void> {
   if (!(await agrees(terminal, question))) throw refused('Nothing was changed.');
+}
+
+/** Asks, unless the user has confirmed in advance with the --yes of `command`. */
+export async function confirmUnless(
+  isConfirmed: boolean,
+  terminal: Terminal,
+  question: string,
+  command: string,
+): Promise<void> {
+  if (isConfirmed) return;
+  if (!terminal.isInteractive)
+    throw wrongUsage('Cannot ask for confirmation without a terminal: add --yes.', command);
+  await confirm(terminal, question);
 }
 
 /** The terminal does not show what the user types. */

@@ -16,10 +16,11 @@ export function processTerminal(): Terminal {
   for (const signal of Object.keys(SIGNAL_CODES)) process.on(signal, onSignal);
   // If the parent process that started this program with an IPC channel is gone, it can no longer send signals.
   if (process.connected) process.on('disconnect', () => interrupt.abort());
-  let isUnreadTheEnd = true;
-  // The reader of our output may stop early: `skein get pods | head -1`.
+  let endsWhenUnread = false;
+  // The reader of our output may stop early, as in `skein drain m1 | head -1`. That is no reason to stop halfway.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (isUnreadTheEnd) process.exit(error.code === 'EPIPE' ? 0 : 1);
+    if (error.code !== 'EPIPE') process.exitCode = 1;
+    if (endsWhenUnread) process.exit();
   });
   // Errors of standard error cannot be reported anywhere else.
   process.stderr.on('error', () => undefined);
@@ -35,11 +36,12 @@ export function processTerminal(): Terminal {
     isRoot: process.getuid?.() === 0,
     isInteractive: process.stdin.isTTY && process.stdout.isTTY,
     interrupted: interrupt.signal,
-    goOnUnread: () => (isUnreadTheEnd = false),
+    endWhenUnread: () => (endsWhenUnread = true),
   };
 }
 
-/** Ends the process after pipes have taken all output. */
+/** Ends the process after pipes have taken all output. Output that could not be written turns success into failure. */
 export function exitWith(code: number): void {
-  process.stdout.write('', () => process.exit(code));
+  // A failed write calls back before the stream emits its error.
+  process.stdout.write('', () => setImmediate(() => process.exit(code || process.exitCode)));
 }

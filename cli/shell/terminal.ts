@@ -19,8 +19,8 @@ export interface Terminal {
   readonly isInteractive: boolean;
   /** Aborts when the user wants the command to end (Ctrl-C). */
   readonly interrupted: AbortSignal;
-  /** From now on, the command continues even if nobody can read its output. */
-  readonly goOnUnread: () => void;
+  /** From now on, the program ends when nobody reads its output. Only for commands that change nothing. */
+  readonly endWhenUnread: () => void;
   /** Default: real time and HTTPS. */
   readonly ports?: CommandPorts;
 }

@@ -3,8 +3,9 @@
 import type { Client } from '../client/client.ts';
 import { CommandFailure } from '../shell/failure.ts';
 import { pathOf, type Resources } from '../client/resources.ts';
-import { withQuery, type ApiList, type ApiObject } from '../client/watch.ts';
+import type { ApiList, ApiObject } from '../client/watch.ts';
 import { unlessUnavailable, volumeReports } from './volume-reports.ts';
+import { withQuery } from '../client/api/collection.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 

@@ -9,12 +9,11 @@ import type {
 } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { delay, portsOf } from '../client/command-ports.ts';
-import { spreadCommand } from '../zones/commands/spread.ts';
-import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
 import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
 import { followMove, startMove } from './volume-moves.ts';
 import { skeinPath } from './volume-reports.ts';
+import { spreadNamespace } from '../zones/spreading.ts';
 
 const POLL_INTERVAL_MS = 500;
 /** Workloads that have just restarted, and zones that have just got the namespace, report after a moment. */
@@ -94,22 +93,13 @@ export async function adoptGoal(
     (maxDataLoss ?? present) === present
   )
     return;
-  const spread = async (...words: readonly string[]): Promise<unknown> => {
-    // The report that follows says what is still missing.
-    const terminal = { ...invocation.terminal, out: () => undefined, err: () => undefined };
-    return spreadCommand.run({
-      ...invocation,
-      terminal,
-      command: spreadCommand,
-      args: parseArguments(spreadCommand, [namespace, ...words]),
-    });
-  };
-  if (isAlone) await spread();
-  await spread(
-    '--single-writers=move',
-    '--jobs=anywhere',
-    ...(maxDataLoss === undefined ? [] : [`--max-data-loss=${maxDataLoss}`]),
-  );
+  const context = { client: (await invocation.session()).client, terminal: invocation.terminal };
+  // The report that follows says what is still missing, so the outcomes are not printed.
+  if (isAlone) await spreadNamespace(context, { namespace });
+  await spreadNamespace(context, {
+    namespace,
+    settings: { singleWriters: 'move', jobs: 'anywhere', maxDataLoss },
+  });
 }
 
 /** The claims that need the goal's class, each group with a client of the zone that has its data. */

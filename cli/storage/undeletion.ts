@@ -9,9 +9,7 @@ import type { DeletedVolume, VolumeUndeletion } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { delay, portsOf } from '../client/command-ports.ts';
 import type { ApiObject } from '../client/watch.ts';
-import { spreadCommand } from '../zones/commands/spread.ts';
 import { findOriginal } from '../client/zones/original-object.ts';
-import { parseArguments } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/command.ts';
 import {
   alreadyExists,
@@ -33,6 +31,7 @@ import type { Copy, Trash, ZoneClient } from './deleted-volumes.ts';
 import { begunCopy, chooseCopy, undeletedClaim, whyUnsettled } from './undeletion-plan.ts';
 import type { UndeleteOptions } from './undeletion-plan.ts';
 import { skeinPath } from './volume-reports.ts';
+import { printSpread, spreadNamespace } from '../zones/spreading.ts';
 
 const POLL_INTERVAL_MS = 250;
 
@@ -173,9 +172,10 @@ async function prepareNamespace(
   await create(own, '/api/v1/namespaces', body);
   const ownZone = trash.zones.find((zone) => zone.isOwn)!.zone;
   const zones = [...new Set([...spreadOver, ownZone, copy.zone])];
-  const words = [namespace, ...(spreadOver.length > 0 ? [`--over=${zones.join()}`] : [])];
-  const args = parseArguments(spreadCommand, words);
-  await spreadCommand.run({ ...invocation, command: spreadCommand, args });
+  const { terminal } = invocation;
+  const { client } = await invocation.session();
+  const spread = { namespace, zones: spreadOver.length > 0 ? zones : undefined };
+  printSpread(terminal, await spreadNamespace({ client, terminal }, spread));
   await until(async () =>
     (await isSpreadIn(holder)) ? undefined : `zone ${copy.zone} lacks namespace ${namespace}`,
   );

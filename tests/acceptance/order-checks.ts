@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Move } from '../../cli/zones/commands/move.ts';
 import { createService } from '../containerd/service-process.ts';
 import { eventually } from '../until.ts';
 import { USE_LAPTOP_RESOLVER, type Site } from './site.ts';
+import type { Move } from '../../actors/index.ts';
 
 /** Each curl is a new process, so it resolves the name again. */
 const ORDER_BY_NAME = 'curl -fs -m 3 -X POST https://orders.apps.example.org/cgi-bin/order';

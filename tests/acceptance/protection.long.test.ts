@@ -1,7 +1,6 @@
 // A shop with data gets the goal `zone` in zones of 3, 1 and 1 machines, and then meets each kind of loss.
 
 import assert from 'node:assert/strict';
-import type { Move } from '../../cli/zones/commands/move.ts';
 import { eventually } from '../until.ts';
 import { OUTAGE_LIMIT_MS } from './failover-tutorial.ts';
 import { checkLoss, missingOrders, moveStatus, startCustomer } from './order-checks.ts';
@@ -9,6 +8,7 @@ import type { Customer, Order } from './order-checks.ts';
 import { startResolver } from './resolver.ts';
 import { useSite } from './site-fixture.ts';
 import { ACME_DIRECTORY, addressOf } from './site.ts';
+import type { Move } from '../../actors/index.ts';
 
 /** The first machine of a zone has the zone's name. */
 const MACHINES = ['paris', 'london', 'office', 'paris2', 'paris3'];

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import type { ComposeBuild } from '../../cli/compose/project.ts';
 import { BUILD_KEYS } from '../../cli/compose/build/builder.ts';
 import { buildCommand } from '../../cli/compose/build/build-command.ts';
-import type { BuildBackend, BuildCommand } from '../../cli/compose/build/build-command.ts';
+import type { BuildCommand } from '../../cli/compose/build/build-command.ts';
+import type { BuildBackend } from '../../cli/images/image-export.ts';
 
 const secrets = {
   key: { name: 'key', file: '/src/key.pem' },

@@ -1,13 +1,10 @@
 // `skein doctor` against an API server whose diagnosis the test supplies: its output, exit codes and values.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import {
-  diagnosisText,
-  type Diagnosis,
-  type ShownResult,
-} from '../../cli/health/commands/doctor.ts';
+import type { Diagnosis } from '../../cli/health/diagnosis.ts';
 import { ok } from '../../runtime/index.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
+import { diagnosisText, type ShownResult } from '../../cli/health/diagnosis.ts';
 
 const healthy: Diagnosis['status'] = {
   answered: 3,

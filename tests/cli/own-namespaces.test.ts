@@ -4,11 +4,14 @@ import assert from 'node:assert/strict';
 import { listEverywhere } from '../../cli/client/own-namespaces.ts';
 import type { Session } from '../../cli/client/session.ts';
 import { refused } from '../../cli/shell/failure.ts';
+import { type Client, withApi } from '../../cli/client/client.ts';
 
 const groups = ['system:authenticated', 'system:skein:edit:shop', 'system:skein:view:blog'];
 const session = {
   namespace: 'default',
-  client: { json: async () => ({ status: { userInfo: { groups } } }) },
+  client: withApi({
+    json: async () => ({ status: { userInfo: { groups } } }),
+  } as unknown as Client),
 } as unknown as Session;
 
 const allowing =

@@ -9,11 +9,12 @@ import type {
   LogOptions,
   PodStreams,
 } from '../../actors/objects/containers/pod-streams.ts';
-import { peersTable, type PeerObject } from '../../cli/health/commands/peers.ts';
-import { statusText, type PeerStatus } from '../../cli/health/commands/status.ts';
+import { peersTable } from '../../cli/health/commands/peers.ts';
+import { statusText } from '../../cli/health/commands/status.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import { pod } from '../actors/api/api-fixture.ts';
 import { runAs, startApiServer, type ApiServer } from './api-server.ts';
+import type { PeerObject, PeerStatus } from '../../actors/index.ts';
 
 const apiVersion = 'skein.dev/v1';
 
@@ -48,7 +49,7 @@ const status = {
     name: 'peer-1',
     zone: 'home',
     version: '0.1.0',
-    role: 'leader',
+    role: 'leader' as const,
     leader: 'peer-1',
     term: 2,
     revision: 7,
@@ -128,7 +129,12 @@ describe('commands about peers', function () {
         }),
         extra('bearertokens', async ({ body }) => {
           asked.push(body['spec']);
-          return ok({ body: { ...body, status: { token: 'skein.d.e' } } });
+          return ok({
+            body: {
+              ...body,
+              status: { token: 'skein.d.e', expiresAt: '2030-01-01T00:00:00.000Z' },
+            },
+          });
         }),
         extra('imagehandovers', async () =>
           ok({
@@ -227,7 +233,11 @@ describe('commands about peers', function () {
 
   it('token create --api prints a bearer token for the API', async () => {
     const ran = await api.skein(['token', 'create', '--api', '--ttl=15m']);
-    assert.deepEqual(ran, { code: 0, out: 'skein.d.e\n', err: '' });
+    assert.deepEqual(ran, {
+      code: 0,
+      out: 'skein.d.e\n',
+      err: 'Valid until 2030-01-01T00:00:00.000Z.\n',
+    });
     assert.deepEqual(asked.at(-1), { ttlSeconds: 900 });
     assert.equal((await api.skein(['token', 'create', '--api', '--uses=1'])).code, 2);
   });

@@ -20,7 +20,8 @@ const zone = (name: string, state: string): object => ({
   kind: 'Zone',
   apiVersion,
   metadata: { name },
-  status: { state },
+  spec: {},
+  status: { state, homeOf: [] },
 });
 
 const zones: ExtraResource = {

@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '../../cli/client/client.ts';
-import { STATUS_PATH, type PeerStatus } from '../../cli/health/commands/status.ts';
 import type { DemoCluster } from '../../cli/machines/demo/demo-cluster.ts';
 import { clientOf, createDemoCluster, PEER_NAMES } from '../../cli/machines/demo/demo-cluster.ts';
 import { watchFrom, type ApiList, type ApiObject } from '../../cli/client/watch.ts';
@@ -15,6 +14,7 @@ import { PROGRAM } from '../program.ts';
 import { HANG_MS } from '../timeouts.ts';
 import { somePorts } from '../some-ports.ts';
 import { watchLog } from '../uncaught-errors.ts';
+import type { PeerStatusOfAnyRelease as PeerStatus } from '../../cli/client/api/health-resources.ts';
 
 export const EXAMPLE = resolve('examples/hello.yaml');
 /** The polling interval. */
@@ -121,7 +121,7 @@ export async function startCluster(): Promise<Cluster> {
     flock,
     directory: path,
     at,
-    status: async (name) => (await at(name).json<PeerStatus>({ path: STATUS_PATH })).status,
+    status: async (name) => (await at(name).api.peerStatuses.get('self')).status,
     skein: (name, words, input) =>
       skein([...words, '--kubeconfig', flock.kubeconfig, '--peer', name], {}, input),
     signal: (name, signal) => void process.kill(flock.pidOf(name), signal),

@@ -140,8 +140,7 @@ describe('three peers on one machine', function () {
     } finally {
       for (const name of others('peer-1')) cluster.signal(name, 'SIGCONT');
     }
-    const { role } = await cluster.status('peer-2');
-    assert.ok(role !== '');
+    assert.equal((await cluster.status('peer-2')).name, 'peer-2');
     await untilWritten(() => cluster.at('peer-1'));
   });
 

@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { PeerStatus } from '../../cli/health/commands/status.ts';
 import type { ChildPeer, Ready } from '../../cli/machines/demo/child-peer.ts';
 import { startPeerProcess } from './peer-process.ts';
 import { somePorts } from '../some-ports.ts';
@@ -11,6 +10,7 @@ import { skein, temporaryDirectory, type Ran } from './cluster.ts';
 import { createSmallZone } from './small-zone.ts';
 import { PROGRAM } from '../program.ts';
 import { eventually } from '../until.ts';
+import type { PeerStatus } from '../../actors/index.ts';
 
 const NAMES = ['red', 'green', 'blue'] as const;
 type Name = (typeof NAMES)[number];

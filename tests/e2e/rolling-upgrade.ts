@@ -8,8 +8,6 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { sealedWith } from '../../actors/objects/store/sealing/secret-cipher.ts';
 import { SECRETS_END, SECRETS_PREFIX } from '../../actors/objects/store/sealing/sealing-store.ts';
 import type { ApiList, ApiObject } from '../../cli/client/watch.ts';
-import { PEERS_PATH } from '../../cli/health/commands/peers.ts';
-import type { PeerStatus } from '../../cli/health/commands/status.ts';
 import { NEWEST_LEVEL, nodeDisk, surveyLog } from '../../consensus/index.ts';
 import { HANG_MS } from '../timeouts.ts';
 import { PROGRAM } from '../program.ts';
@@ -17,6 +15,7 @@ import { isReady, PODS_PATH } from './cluster.ts';
 import { releasedProgram, type ReleasedVersion } from './released-build.ts';
 import { createSmallZone, fullPeerSettings, insist, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
+import type { PeerStatusOfAnyRelease as PeerStatus } from '../../cli/client/api/health-resources.ts';
 
 const NAMES = ['ada', 'bob', 'eve'] as const;
 const FORMAT_LEVELS: Readonly<Record<ReleasedVersion, number>> = {
@@ -205,7 +204,7 @@ async function isVersionKnown(zone: SmallZone, name: string): Promise<boolean> {
   const running = NAMES.filter((one) => !zone.stopped().includes(one));
   const versions = await Promise.all(
     running.map(async (asked) => {
-      const { items } = await zone.at(asked).json<ApiList>({ path: PEERS_PATH });
+      const items: readonly ApiObject[] = await zone.at(asked).api.peers.list();
       return items.find((peer) => nameOf(peer) === name)?.status?.['version'];
     }),
   );

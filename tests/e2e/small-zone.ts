@@ -6,7 +6,6 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { removeVarLogs } from '../../actors/node/containers/cri/var-log.ts';
 import type { Client } from '../../cli/client/client.ts';
-import { STATUS_PATH, type PeerStatus } from '../../cli/health/commands/status.ts';
 import type { ChildPeer, Exit, Ready } from '../../cli/machines/demo/child-peer.ts';
 import { startPeerProcess } from './peer-process.ts';
 import { clientOf } from '../../cli/machines/demo/demo-cluster.ts';
@@ -17,6 +16,7 @@ import { createNamespace, run, temporaryDirectory, untilLed, type Ran } from './
 import { PROGRAM } from '../program.ts';
 import { unmountBelow } from '../../actors/node/containers/volumes/disk/mount-table.ts';
 import { eventually } from '../until.ts';
+import type { PeerStatusOfAnyRelease as PeerStatus } from '../../cli/client/api/health-resources.ts';
 
 /** The polling interval. */
 const PACE_MS = 25;
@@ -180,7 +180,7 @@ export function createSmallZone(
   };
   const at = (name: string): Client => connect(name, peers.get(name)!);
   const status = async (name: string): Promise<PeerStatus['status']> =>
-    (await at(name).json<PeerStatus>({ path: STATUS_PATH })).status;
+    (await at(name).api.peerStatuses.get('self')).status;
 
   return {
     start,

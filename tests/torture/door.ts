@@ -1,11 +1,11 @@
 // The torture clients' interface to one peer's API: it stores texts, and classifies the outcome of each request.
 
 import { createClient, type Client } from '../../cli/client/client.ts';
-import { STATUS_PATH, type PeerStatus } from '../../cli/health/commands/status.ts';
 import { CommandFailure } from '../../cli/shell/failure.ts';
 import type { PeerAccess } from '../../cli/client/kubeconfig/kubeconfig.ts';
 import type { ApiList, ApiObject } from '../../cli/client/watch.ts';
 import { HANG_MS } from '../timeouts.ts';
+import type { PeerStatus } from '../../actors/index.ts';
 
 /** The request timeout, after which the outcome is unknown. */
 const patienceMs = 3_000;
@@ -77,7 +77,11 @@ export function createDoor(access: PeerAccess): Door {
       return body.items.map(storedIn);
     },
     status: async () => {
-      const { body } = await ask<PeerStatus>(client, { path: STATUS_PATH }, patienceMs);
+      const { body } = await ask<PeerStatus>(
+        client,
+        { path: '/apis/skein.dev/v1/peerstatuses/self' },
+        patienceMs,
+      );
       return body.status;
     },
     createToken: async (uses) => {

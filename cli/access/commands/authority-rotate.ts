@@ -3,25 +3,17 @@
 //   rotate           --> old and new are trusted, new ones are handed out: print your kubeconfigs anew
 //   rotate --finish  --> the old ones end
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
 import type { Command } from '../../shell/command.ts';
 import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
+import type { AuthorityRotation } from '../../../actors/index.ts';
+import type { OperationContext } from '../../client/session.ts';
+import { waitFor } from '../../client/waiting.ts';
 
 const NAME = 'authority rotate';
-const PATH = '/apis/skein.dev/v1/authorityrotations';
 const POLL_INTERVAL_MS = 500;
-/** After this many polls, the command says which peers it waits for. */
-const QUIET_POLLS = 20;
-
-interface Rotation {
-  readonly status: {
-    readonly step: 'none' | 'trusted' | 'signing' | 'serving';
-    readonly authority?: string;
-    readonly waitingFor: readonly string[];
-    readonly away: readonly string[];
-  };
-}
+/** After this time, the command says which peers it waits for. */
+const QUIET_MS = 10_000;
 
 const BEGUN = `The new certificate authority now signs, and the old one is still trusted. Before you revoke it:
   - print all kubeconfigs again: skein kubeconfig > config
@@ -35,7 +27,7 @@ Then revoke it: skein authority rotate --finish
  * kubeconfig.
  */
 async function checkKubeconfig(client: Client): Promise<void> {
-  const { status } = await client.json<Rotation>({ path: `${PATH}/current` });
+  const { status } = await client.api.authorityRotations.get('current');
   const { authority } = client.peer();
   if (status.authority === undefined || authority === undefined) return;
   if (authority.includes(status.authority.trim())) return;
@@ -44,21 +36,25 @@ async function checkKubeconfig(client: Client): Promise<void> {
   );
 }
 
-async function untilStep(
-  client: Client,
-  isThere: (status: Rotation['status']) => boolean,
-): Promise<Rotation['status']> {
-  for (let polls = 0; ; polls++) {
-    const { status } = await client.json<Rotation>({ path: `${PATH}/current` });
-    if (isThere(status)) return status;
-    if (polls >= QUIET_POLLS && status.waitingFor.length > 0) {
-      client.note(
-        `Waiting for these peers to renew their certificates: ${status.waitingFor.join(', ')}`,
-      );
-    }
-    await delay(POLL_INTERVAL_MS);
-  }
-}
+type RotationStatus = AuthorityRotation['status'];
+
+const awaitStep = (
+  { client, terminal }: OperationContext,
+  until: (status: RotationStatus) => boolean,
+): Promise<RotationStatus> =>
+  waitFor(
+    client,
+    terminal.interrupted,
+    async () => (await client.api.authorityRotations.get('current')).status,
+    {
+      until,
+      intervalMs: POLL_INTERVAL_MS,
+      progress: ({ waitingFor }, waitedMs) =>
+        waitedMs < QUIET_MS || waitingFor.length === 0
+          ? []
+          : [`Waiting for these peers to renew their certificates: ${waitingFor.join(', ')}`],
+    },
+  );
 
 export const authorityRotateCommand: Command = {
   name: NAME,
@@ -76,12 +72,8 @@ export const authorityRotateCommand: Command = {
     const finish = args.isSet('finish') === true;
     const { client } = await session();
     if (finish) await checkKubeconfig(client);
-    await client.json({
-      method: 'POST',
-      path: PATH,
-      body: { apiVersion: 'skein.dev/v1', kind: 'AuthorityRotation', spec: { finish } },
-    });
-    const { away } = await untilStep(client, ({ step, waitingFor }) =>
+    await client.api.authorityRotations.create({ spec: { finish } });
+    const { away } = await awaitStep({ client, terminal }, ({ step, waitingFor }) =>
       finish ? step === 'none' : step === 'signing' && waitingFor.length === 0,
     );
     terminal.out(finish ? 'The old certificate authority is no longer trusted.\n' : BEGUN);

@@ -2,9 +2,8 @@
 
 import { eachOf, type Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { credentialListing, deleteAccess, listFlags, printList } from '../access-resources.ts';
-
-const PLURAL = 'clientcertificates';
+import { credentialListing, listFlags, printList } from '../list-flags.ts';
+import { revoke } from '../revocation.ts';
 
 export const certificateListCommand: Command = {
   name: 'certificate list',
@@ -12,7 +11,7 @@ export const certificateListCommand: Command = {
   usage: '',
   flags: listFlags,
   asksPeer: true,
-  run: (invocation) => printList(invocation, credentialListing(PLURAL, 'ID')),
+  run: (invocation) => printList(invocation, credentialListing('clientCertificates', 'ID')),
 };
 
 export const certificateRevokeCommand: Command = {
@@ -26,8 +25,9 @@ export const certificateRevokeCommand: Command = {
     const { args, terminal, command } = invocation;
     if (args.positionals.length === 0)
       throw wrongUsage('Specify an id: `skein certificate list` shows them.', command.name);
+    const { client } = await invocation.session();
     await eachOf(invocation, args.positionals, async (id) => {
-      await deleteAccess(invocation, PLURAL, id);
+      await revoke({ client, terminal }, 'clientCertificates', id);
       terminal.out(`certificate ${id} revoked\n`);
     });
   },

@@ -11,8 +11,8 @@ import {
 import type { Command, Invocation } from '../../shell/command.ts';
 import { asFailure, CommandFailure, refused, wrongUsage } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
-import { askAccess, warnOfPendingZones } from '../access-resources.ts';
 import { isLoginText, sessionFileOf, usualLoginFile } from '../login-files.ts';
+import { revoke } from '../revocation.ts';
 
 /** A file that the user has named is the only candidate. Other credentials are never deleted. */
 function findLoginFile({ args, terminal }: Invocation): string {
@@ -34,9 +34,7 @@ async function endLogin(peers: readonly PeerAccess[], terminal: Terminal): Promi
     note: (text) => terminal.err(`${text}\n`),
   });
   try {
-    type Ended = { readonly status: { readonly pendingZones: readonly string[] } };
-    const { status } = await askAccess<Ended>(client, { method: 'DELETE', path: 'logins/current' });
-    warnOfPendingZones(terminal, status.pendingZones);
+    await revoke({ client, terminal }, 'logins', 'current');
   } catch (error) {
     // The login has ended already.
     if (asFailure(error).status?.code !== 401) throw error;

@@ -3,14 +3,10 @@
 import { lifetimeFlag, type Command } from '../../shell/command.ts';
 import type { Arguments } from '../../shell/flags.ts';
 import { parseSeconds } from '../../shell/durations.ts';
-import { refused, wrongUsage } from '../../shell/failure.ts';
+import { wrongUsage } from '../../shell/failure.ts';
+import type { NewTokenStatus } from '../../../actors/index.ts';
 
-interface NewToken {
-  readonly status?: { readonly token?: string; readonly expiresAt?: string };
-}
-
-/** The resource and the body of the request for the token. */
-function tokenRequestOf(args: Arguments): { readonly plural: string; readonly body: unknown } {
+function tokenSpec(args: Arguments): object {
   const ttl = args.text('ttl');
   const ttlSeconds = ttl === undefined ? undefined : parseSeconds(ttl);
   if (ttl !== undefined && (ttlSeconds === undefined || ttlSeconds === 0)) {
@@ -38,7 +34,7 @@ function tokenRequestOf(args: Arguments): { readonly plural: string; readonly bo
       'token create',
     );
   }
-  const spec = {
+  return {
     ...(ttlSeconds === undefined ? {} : { ttlSeconds }),
     ...(uses === undefined ? {} : { uses }),
     ...(zone === undefined ? {} : { zone }),
@@ -46,8 +42,6 @@ function tokenRequestOf(args: Arguments): { readonly plural: string; readonly bo
     ...(isForWitness && { witness: true }),
     ...(isForAdmin && { admin: true }),
   };
-  const kind = isForApi ? 'BearerToken' : 'JoinToken';
-  return { plural: `${kind.toLowerCase()}s`, body: { apiVersion: 'skein.dev/v1', kind, spec } };
 }
 
 export const tokenCreateCommand: Command = {
@@ -66,15 +60,11 @@ export const tokenCreateCommand: Command = {
   asksPeer: true,
   examples: ['skein token create --ttl 1h > token', 'skein token create --api --ttl 15m'],
   run: async ({ args, terminal, session }) => {
-    const { plural, body } = tokenRequestOf(args);
+    const spec = tokenSpec(args);
     const { client } = await session();
-    const { status } = await client.json<NewToken>({
-      method: 'POST',
-      path: `/apis/skein.dev/v1/${plural}`,
-      body,
-    });
-    if (status?.token === undefined) throw refused(`${client.peer().server} returned no token.`);
+    const tokens = args.isSet('api') === true ? client.api.bearerTokens : client.api.joinTokens;
+    const { status } = await tokens.create<{ readonly status: NewTokenStatus }>({ spec });
     terminal.out(`${status.token}\n`);
-    if (status.expiresAt !== undefined) terminal.err(`Valid until ${status.expiresAt}.\n`);
+    terminal.err(`Valid until ${status.expiresAt}.\n`);
   },
 };

@@ -3,45 +3,13 @@
 import { createHash } from 'node:crypto';
 import type { Command } from '../../shell/command.ts';
 import { asFailure, EXIT, wrongUsage } from '../../shell/failure.ts';
-import { formatObjects, outputFormat } from '../../output/object-output.ts';
+import { outputFormat, formatSkeinObjects } from '../../output/object-output.ts';
 import { cellText, formatTable } from '../../output/table.ts';
-import type { Resource } from '../../client/resources.ts';
-import type { ApiObject } from '../../client/watch.ts';
-import {
-  askAccess,
-  credentialListing,
-  deleteAccess,
-  listFlags,
-  printList,
-  tableOf,
-  type CredentialObject,
-} from '../access-resources.ts';
+import { credentialListing, listFlags, printList, tableOf } from '../list-flags.ts';
+import type { JoinToken } from '../../../actors/index.ts';
+import { revoke } from '../revocation.ts';
 
-/** An object of kind JoinToken in skein.dev/v1. */
-interface TokenObject extends ApiObject {
-  readonly status?: {
-    readonly state?: string;
-    readonly usesLeft?: number;
-    readonly createdBy?: string;
-    readonly expiresAt?: string;
-  };
-}
-
-const TOKENS_PATH = '/apis/skein.dev/v1/jointokens';
-
-const resource: Resource = {
-  group: 'skein.dev',
-  version: 'v1',
-  plural: 'jointokens',
-  singular: 'jointoken',
-  kind: 'JoinToken',
-  shortNames: [],
-  categories: [],
-  namespaced: false,
-  verbs: ['create', 'get', 'list', 'delete'],
-};
-
-const API_TOKENS = credentialListing('bearertokens', 'API TOKEN');
+const API_TOKENS = credentialListing('bearerTokens', 'API TOKEN');
 const API_TOKEN_ID = /^[0-9a-f]{16}$/;
 
 /** The full text of a token is accepted in place of its id, but only the id is sent. */
@@ -53,16 +21,16 @@ function idIn(text: string): string {
 
 const HEADER = ['ID', 'STATE', 'USES', 'ZONE', 'EXPIRES', 'MADE BY'];
 
-function row({ metadata, spec = {}, status = {} }: TokenObject): readonly string[] {
+function row({ metadata, spec, status }: JoinToken): readonly string[] {
   const { uses, ephemeralMachines } = spec;
-  const used = typeof uses === 'number' ? uses - (status.usesLeft ?? 0) : 0;
+  const used = uses - status.usesLeft;
   return [
-    metadata?.name,
+    metadata.name,
     status.state,
     typeof ephemeralMachines === 'number'
       ? `${ephemeralMachines} at a time`
       : `${used}/${String(uses)}`,
-    spec['zone'],
+    spec.zone,
     status.expiresAt,
     status.createdBy,
   ].map(cellText);
@@ -82,23 +50,16 @@ export const tokenListCommand: Command = {
     }
     const format = outputFormat(args.text('output'), 'token list');
     const { client } = await session();
-    const { items } = await client.json<{ readonly items: readonly TokenObject[] }>({
-      path: TOKENS_PATH,
-    });
+    const items = await client.api.joinTokens.list();
     if (format === 'table' || format === 'wide') {
       terminal.out(formatTable([HEADER, ...items.map(row)]));
       // An earlier release lists no API tokens, and a role may cover only join tokens.
-      const { items: others } = await askAccess<{ items: CredentialObject[] }>(client, {
-        path: API_TOKENS.plural,
-      }).catch((error: unknown) => {
-        if ([403, 404, 405].includes(asFailure(error).status?.code ?? 0)) return { items: [] };
+      const others = await API_TOKENS.list(client.api).catch((error: unknown) => {
+        if ([403, 404, 405].includes(asFailure(error).status?.code ?? 0)) return [];
         throw error;
       });
       if (others.length > 0) terminal.out(`\n${tableOf(API_TOKENS, others)}`);
-    } else {
-      const found = items.map((object) => ({ resource, object }));
-      terminal.out(formatObjects(found, format, false));
-    }
+    } else terminal.out(formatSkeinObjects('jointoken', items, format));
     return EXIT.done;
   },
 };
@@ -117,9 +78,8 @@ export const tokenRevokeCommand: Command = {
     }
     const { client } = await session();
     for (const id of args.positionals.map(idIn)) {
-      const path = `${TOKENS_PATH}/${encodeURIComponent(id)}`;
-      if (API_TOKEN_ID.test(id)) await deleteAccess(invocation, API_TOKENS.plural, id);
-      else await client.json({ method: 'DELETE', path });
+      if (API_TOKEN_ID.test(id)) await revoke({ client, terminal }, 'bearerTokens', id);
+      else await client.api.joinTokens.delete(id);
       terminal.out(`token ${id} revoked\n`);
     }
     return EXIT.done;

@@ -6,17 +6,13 @@ import { isObject, readYaml, writeYaml } from '../../../runtime/index.ts';
 import type { Command } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { readInputBytes, type Terminal } from '../../shell/terminal.ts';
-import { askAccess } from '../access-resources.ts';
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
+import { requireAccessApi } from '../revocation.ts';
 
 const NAME = 'user oidc';
 const KIND = 'AuthenticationConfiguration';
 const VERSION = 'apiserver.config.k8s.io/v1';
 const FILE_LIMIT_BYTES = 1024 * 1024;
-
-interface Configuration {
-  readonly spec: { readonly jwt: readonly unknown[] };
-  readonly status: { readonly link: string };
-}
 
 async function readSpec(file: string, terminal: Terminal): Promise<object> {
   const read = readYaml(
@@ -48,12 +44,11 @@ export const userOidcCommand: Command = {
     if (args.positionals.length > 0 || (isRemoval && file !== undefined))
       throw wrongUsage('Give --filename, --remove, or nothing.', NAME);
     const next = isRemoval ? { jwt: [] } : file && (await readSpec(file, terminal));
-    const path = 'authenticationconfigurations';
-    const { spec, status } = await askAccess<Configuration>(
-      (await session()).client,
-      next
-        ? { method: 'POST', path, body: { apiVersion: 'skein.dev/v1', kind: KIND, spec: next } }
-        : { path: `${path}/zone` },
+    const { client } = await session();
+    const settings = client.api.authenticationConfigurations;
+    const { spec, status } = await requireAccessApi(
+      client,
+      next ? settings.create({ spec: next }) : settings.get(ZONE_SETTINGS),
     );
     if (spec.jwt.length === 0) return terminal.out('No OIDC provider is configured.\n');
     if (!next) terminal.out(writeYaml({ apiVersion: VERSION, kind: KIND, ...spec }));

@@ -1,20 +1,15 @@
 // `skein user invite`, `skein user list`, `skein user remove`: gives people access, and takes it away.
 
-import type { ApiObject } from '../../client/watch.ts';
 import { eachOf, lifetimeFlag, type Command } from '../../shell/command.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import type { Arguments } from '../../shell/flags.ts';
-import {
-  askAccess,
-  deleteAccess,
-  listFlags,
-  printList,
-  warnOfPendingZones,
-} from '../access-resources.ts';
 import type { Terminal } from '../../shell/terminal.ts';
-import { rolesText, type ShownRole } from '../invited-login.ts';
+import { rolesText } from '../invited-login.ts';
 import { pinsIn } from '../sign-in-link.ts';
+import { listFlags, printList } from '../list-flags.ts';
+import { warnOfPendingZones, requireAccessApi, revoke } from '../revocation.ts';
+import type { Invitation, UserObject } from '../../../actors/index.ts';
 
 const INVITE = 'user invite';
 const ROLES = ['view', 'edit', 'admin'];
@@ -30,21 +25,6 @@ const CERTIFICATE_WARNINGS: Readonly<Record<string, string>> = {
     'A browser will warn that the connection is not private, because the certificate of the published name is self-signed. ' +
     'To avoid that, run `skein dashboard publish HOST --letsencrypt`.',
 };
-
-interface Invitation {
-  readonly spec: { readonly user: string; readonly role: string; readonly namespace: string };
-  readonly status: {
-    /** Absent if a role was added by somebody who could not grant the user's other roles. */
-    readonly link?: string;
-    readonly expiresAt?: string;
-    readonly roles?: readonly ShownRole[];
-    readonly certificateWarning?: string;
-    readonly endedLogins: number;
-    readonly replacedRoles?: readonly ShownRole[];
-    readonly loginsWithoutRole?: number;
-    readonly pendingZones: readonly string[];
-  };
-}
 
 function invitationSpec(args: Arguments): object {
   const [user, ...more] = args.positionals;
@@ -132,29 +112,15 @@ export const userInviteCommand: Command = {
     'skein user invite ben --role view -n blog --add',
   ],
   run: async ({ args, terminal, session }) => {
-    const body = { apiVersion: 'skein.dev/v1', kind: 'Invitation', spec: invitationSpec(args) };
-    const request = { method: 'POST', path: 'invitations', body };
-    const invitation = await askAccess<Invitation>((await session()).client, request);
+    const spec = invitationSpec(args);
+    const { client } = await session();
+    const invitation = await requireAccessApi(client, client.api.invitations.create({ spec }));
     const { status } = invitation;
     if (status.link !== undefined) await printLink(terminal, invitation, status.link);
     for (const note of consequencesOf(invitation)) terminal.err(`${note}\n`);
     warnOfPendingZones(terminal, status.pendingZones);
   },
 };
-
-interface UserObject extends ApiObject {
-  readonly spec: {
-    readonly role: string;
-    readonly namespace: string;
-    readonly roles?: readonly ShownRole[];
-    readonly zone?: string;
-  };
-  readonly status: {
-    readonly state: string;
-    readonly invitedBy: string;
-    readonly logins: readonly { readonly type: string }[];
-  };
-}
 
 export const userListCommand: Command = {
   name: 'user list',
@@ -164,10 +130,10 @@ export const userListCommand: Command = {
   asksPeer: true,
   run: (invocation) =>
     printList<UserObject>(invocation, {
-      plural: 'users',
+      list: (api) => api.users.list(),
       header: ['NAME', 'ROLE', 'NAMESPACE', 'STATE', 'LOGINS', 'INVITED BY'],
       row: ({ metadata, spec, status }) => [
-        metadata?.name,
+        metadata.name,
         (spec.roles ?? [spec]).map(({ role }) => role).join(','),
         (spec.roles ?? [spec]).map(({ namespace }) => namespace || '(all)').join(','),
         status.state,
@@ -193,9 +159,10 @@ export const userRemoveCommand: Command = {
     const namespace = args.text('namespace');
     // An empty variable in a script must not remove the user everywhere.
     if (namespace === '') throw wrongUsage('--namespace needs a name.', 'user remove');
+    const { client } = await invocation.session();
     await eachOf(invocation, args.positionals, async (name) => {
       const target = namespace === undefined ? name : `${name}:${namespace}`;
-      const { hasRoles } = await deleteAccess(invocation, 'users', target);
+      const { hasRoles } = await revoke({ client, terminal }, 'users', target);
       terminal.out(
         `user ${name} removed${hasRoles === true ? ` from namespace ${namespace}` : ''}\n`,
       );

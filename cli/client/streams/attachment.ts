@@ -5,9 +5,10 @@ import type { Invocation } from '../../shell/command.ts';
 import { CommandFailure, EXIT, refused } from '../../shell/failure.ts';
 import { joinTerminal } from './joined-terminal.ts';
 import { pathOf, type Resource } from '../resources.ts';
-import { waitUntil, withQuery, type ApiObject } from '../watch.ts';
+import { waitUntil, type ApiObject } from '../watch.ts';
 import { visible } from '../../output/table.ts';
 import { isTerminal, shownStream } from '../../output/shown-text.ts';
+import { withQuery } from '../api/collection.ts';
 
 export interface AttachedPod {
   readonly resource: Resource;
@@ -65,7 +66,6 @@ async function showLog(invocation: Invocation, pod: AttachedPod): Promise<void> 
   const request = { path: withQuery(path, { container: pod.container, follow: true }) };
   const log = await client.stream(request, terminal.interrupted);
   const shown = isTerminal(terminal.outStream) ? log.compose(shownStream()) : log;
-  terminal.goOnUnread();
   await pipeline(shown, terminal.outStream, { end: false });
 }
 

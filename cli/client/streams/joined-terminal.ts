@@ -49,7 +49,6 @@ function rawInput({ input }: Terminal): () => void {
 
 /** Rejects once one of the user's streams fails, as on a full disk or a closed pipe. */
 function whenStreamFails(terminal: Terminal): Promise<never> {
-  terminal.goOnUnread();
   return new Promise((_resolve, reject) => {
     const fail = (action: string) => (error: Error) =>
       reject(refused(`Failed to ${action} of the command: ${error.message}.`));

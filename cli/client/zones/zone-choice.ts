@@ -5,6 +5,7 @@ import type { Client } from '../client.ts';
 import type { ApiObject } from '../watch.ts';
 import { CommandFailure, isForbidden, isNotFound, unreachablePeer } from '../../shell/failure.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+import type { ZoneObject } from '../../../actors/index.ts';
 
 /** The value of --zone that means every zone, and the name of the context for all zones. */
 export const ALL_ZONES = 'all';
@@ -26,25 +27,17 @@ export function inZone(object: ApiObject, zone: string): ApiObject {
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
-/** A zone as a peer reports it. */
+/** A zone as a peer lists it, or as a login names it. */
 export interface KnownZone {
   readonly metadata: { readonly name: string };
-  readonly spec?: {
-    /** The TLS server name (SNI) of the zone's API, by which any peer routes connections to the zone. */
-    readonly serverName?: string;
-    /** The certificate authority of the zone's API, as PEM. */
-    readonly apiAuthority?: string;
-    /** The `host:port` addresses for federation links. */
-    readonly addresses?: readonly string[];
-  };
-  readonly status?: { readonly state?: string; readonly silentSince?: string };
+  readonly spec?: Partial<ZoneObject['spec']>;
+  readonly status?: Partial<ZoneObject['status']>;
 }
 
 /** The zones that the peer knows. Empty if the peer's version has no federation. */
 export async function knownZones(client: Client): Promise<readonly KnownZone[]> {
   try {
-    const path = '/apis/skein.dev/v1/zones';
-    return (await client.json<{ readonly items: readonly KnownZone[] }>({ path })).items;
+    return await client.api.zones.list();
   } catch (error) {
     if (isNotFound(error)) return [];
     throw error;

@@ -1,6 +1,6 @@
 // Continues in another zone of the kubeconfig when the zone of its current context cannot be reached.
 
-import { createClient, type Client, type Request } from '../client.ts';
+import { createClient, type Client, type Request, withApi } from '../client.ts';
 import type { CommandPorts } from '../command-ports.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 import { asFailure, EXIT, isForbidden, isNotFound, unreachablePeer } from '../../shell/failure.ts';
@@ -62,9 +62,9 @@ export function spreadWritesOnly(client: Client, lost: string, zone: string): Cl
   const check = async ({ method = 'GET', path }: Request): Promise<void> => {
     if (method === 'GET' || /^\/apis\/auth(entication|orization)\.k8s\.io\//.test(path)) return;
     const [, namespace] = /^\/apis?\/(?:[^/]+\/){1,2}namespaces\/([^/?]+)/.exec(path) ?? [];
-    const placement = `/apis/skein.dev/v1/namespaces/${namespace}/placements/placement`;
     try {
-      if (namespace !== undefined) return void (await client.json({ path: placement }));
+      if (namespace !== undefined)
+        return void (await client.api.placements(decodeURIComponent(namespace)).get('placement'));
     } catch (error) {
       if (!isNotFound(error) && !isForbidden(error)) throw error;
     }
@@ -73,10 +73,10 @@ export function spreadWritesOnly(client: Client, lost: string, zone: string): Cl
         `To write to zone ${zone} instead, add --zone ${zone}.`,
     );
   };
-  return {
+  return withApi({
     ...client,
     json: async <T>(request: Request) => check(request).then(() => client.json<T>(request)),
     stream: async (request, signal) => check(request).then(() => client.stream(request, signal)),
     answer: async (request, signal) => check(request).then(() => client.answer(request, signal)),
-  };
+  });
 }

@@ -3,6 +3,7 @@
 import { join, resolve } from 'node:path';
 import type { ComposeBuild, ComposeFile, ComposeFileMount } from '../project.ts';
 import { refused } from '../../shell/failure.ts';
+import type { BuildBackend } from '../../images/image-export.ts';
 
 export interface BuildRequest {
   /** The image's local name, for the builder's cache: `shop-web`. */
@@ -14,9 +15,6 @@ export interface BuildRequest {
   /** The platforms of the cluster's nodes: `linux/amd64`. */
   readonly platforms: readonly string[];
 }
-
-/** Without the buildx plugin, Docker has BuildKit built in before release 23, and only its legacy builder since. */
-export type BuildBackend = 'buildx' | 'docker-buildkit' | 'docker-legacy' | 'podman' | 'buildah';
 
 export interface BuildCommand {
   readonly args: readonly string[];

@@ -14,7 +14,7 @@ import type { ComposeBuild } from '../project.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { buildCommand, isDocker, localName } from './build-command.ts';
-import type { BuildBackend, BuildRequest } from './build-command.ts';
+import type { BuildRequest } from './build-command.ts';
 import {
   blobOf,
   createIndex,
@@ -22,7 +22,12 @@ import {
   throwIfInterrupted,
 } from '../../images/image-archive.ts';
 import type { ArchivedBlob, ArchivedImage } from '../../images/image-archive.ts';
-import { exportBySave, exportToDirectory, type RunBuilder } from '../../images/image-export.ts';
+import {
+  exportBySave,
+  exportToDirectory,
+  type RunBuilder,
+  type BuildBackend,
+} from '../../images/image-export.ts';
 
 export { BUILD_KEYS } from './build-command.ts';
 export type { BuildRequest } from './build-command.ts';

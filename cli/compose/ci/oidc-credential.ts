@@ -2,31 +2,22 @@
 
 import type { RoleBinding } from 'kubernetes-types/rbac/v1.d.ts';
 import type { Client } from '../../client/client.ts';
-import { withQuery, type ApiList } from '../../client/watch.ts';
+import type { ApiList } from '../../client/watch.ts';
 import { peerServers } from '../../client/peer-servers.ts';
 import { knownZones, ownZoneOf } from '../../client/zones/zone-choice.ts';
 import type { FederationContexts } from '../../client/zones/zone-contexts.ts';
 import type { PeerAccess } from '../../client/kubeconfig/kubeconfig.ts';
 import { refused } from '../../shell/failure.ts';
-import { askAccess } from '../../access/access-resources.ts';
+
 import { entryForJobs, type CiCredential, type CredentialId } from './ci-credential.ts';
 import { idTokenProgram } from './id-token.ts';
+import { withQuery } from '../../client/api/collection.ts';
+import { requireAccessApi } from '../../access/revocation.ts';
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
 const CREDENTIAL_LABEL = 'skein.dev/ci-credential';
 const PEERS_LIMIT = 8;
-
-interface Configuration {
-  readonly spec: {
-    readonly jwt: readonly {
-      readonly issuer: { readonly url: string; readonly audiences: readonly string[] };
-      readonly claimMappings: {
-        readonly username: { readonly claim?: string; readonly prefix?: string };
-      };
-    }[];
-  };
-  readonly status: { readonly link: string };
-}
 
 export interface OidcIdentity {
   readonly user: string;
@@ -62,8 +53,10 @@ export async function findOidcIdentity(
   issuer: string,
   subject: string,
 ): Promise<OidcIdentity> {
-  const path = 'authenticationconfigurations/zone';
-  const { spec, status } = await askAccess<Configuration>(client, { path });
+  const { spec, status } = await requireAccessApi(
+    client,
+    client.api.authenticationConfigurations.get(ZONE_SETTINGS),
+  );
   const provider = spec.jwt.find((one) => one.issuer.url === issuer);
   if (provider === undefined) {
     const known = spec.jwt.map((one) => one.issuer.url).join(', ') || 'none';

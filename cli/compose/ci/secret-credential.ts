@@ -4,9 +4,8 @@
 // valid in one zone only.
 
 import type { Client } from '../../client/client.ts';
-import type { ApiList, ApiObject } from '../../client/watch.ts';
 import type { FederationContexts } from '../../client/zones/zone-contexts.ts';
-import { askAccess } from '../../access/access-resources.ts';
+import { requireAccessApi } from '../../access/revocation.ts';
 import { redeemForToken, redeemInvitation } from '../../access/invited-login.ts';
 import { invitationIn } from '../../access/sign-in-link.ts';
 import {
@@ -18,18 +17,14 @@ import {
 
 const INVITATION_TTL_SECONDS = 300;
 
-interface UserObject extends ApiObject {
-  readonly spec: { readonly namespace: string };
-}
-
 export const userNameOf = ({ namespace, name }: CredentialId): string => `ci.${name}@${namespace}`;
 
 export async function listSecretCredentials(client: Client): Promise<readonly CiCredential[]> {
-  const { items } = await askAccess<ApiList<UserObject>>(client, { path: 'users' });
-  return items.flatMap(({ metadata, spec }) => {
-    const [user, name = '', namespace] = /^ci\.(.+)@(.+)$/.exec(metadata?.name ?? '') ?? [];
-    if (namespace !== spec.namespace) return [];
-    const createdAt = metadata?.creationTimestamp;
+  const users = await requireAccessApi(client, client.api.users.list());
+  return users.flatMap(({ metadata, spec }) => {
+    const [user, name = '', namespace] = /^ci\.(.+)@(.+)$/.exec(metadata.name) ?? [];
+    if (namespace === undefined || namespace !== spec.namespace) return [];
+    const createdAt = metadata.creationTimestamp;
     return { namespace, name, type: 'secret', user: `user:${user}`, createdAt };
   });
 }
@@ -55,14 +50,12 @@ export async function createSecretCredential(
   const { namespace } = id;
   const user = userNameOf(id);
   const spec = { user, role: 'edit', namespace, ttlSeconds: INVITATION_TTL_SECONDS };
-  const body = { apiVersion: 'skein.dev/v1', kind: 'Invitation', spec };
-  const request = { method: 'POST', path: 'invitations', body };
-  const { status } = await askAccess<{ status: { link: string } }>(client, request);
+  const { status } = await requireAccessApi(client, client.api.invitations.create({ spec }));
   try {
-    return await signIn(client, status.link, namespace);
+    return await signIn(client, status.link ?? '', namespace);
   } catch (error) {
     // Otherwise the name would stay taken.
-    await askAccess(client, { method: 'DELETE', path: `users/${user}` }).catch(() => undefined);
+    await client.api.users.delete(user).catch(() => undefined);
     throw error;
   }
 }

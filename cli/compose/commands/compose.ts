@@ -87,6 +87,7 @@ const logs: Command = {
     timestamps: { short: 't', help: 'with the time of each line' },
   },
   asksPeer: true,
+  endsWhenUnread: true,
   examples: ['skein compose logs -f', 'skein compose logs --tail 100 web'],
   run: inProject(async (invocation) => {
     const { args, project, keys } = invocation;

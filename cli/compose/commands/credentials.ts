@@ -31,7 +31,7 @@ import { formatTable, visible } from '../../output/table.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
-import { deleteAccess } from '../../access/access-resources.ts';
+import { revoke as revokeAccess } from '../../access/revocation.ts';
 
 const DNS_LABEL = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 /** The name of an invited user has at most this many characters. */
@@ -174,7 +174,7 @@ const revoke: Command = {
       );
     }
     if (found.type === 'oidc') await revokeOidcCredential(client, id);
-    else await deleteAccess(invocation, 'users', userNameOf(id));
+    else await revokeAccess({ client, terminal: invocation.terminal }, 'users', userNameOf(id));
     invocation.terminal.out(`credential ${id.name} of namespace ${id.namespace} revoked\n`);
   },
 };

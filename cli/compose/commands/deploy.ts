@@ -35,12 +35,11 @@ import type { Application, KubeObject } from '../translate/context.ts';
 import { manifestsOf, translateProject } from '../translate/translate.ts';
 import { documentOf, formatValue } from '../../output/object-output.ts';
 import { formatTable, visible } from '../../output/table.ts';
-import { parseArguments } from '../../shell/arguments.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { alreadyExists, isForbidden, refused, wrongUsage } from '../../shell/failure.ts';
-import { spreadCommand } from '../../zones/commands/spread.ts';
 import { finishProtection, prepareProtection } from '../deploy/protection.ts';
+import { printSpread, spreadNamespace } from '../../zones/spreading.ts';
 
 const DEPLOY = 'deploy';
 const UNDEPLOY = 'undeploy';
@@ -107,7 +106,7 @@ export async function ensureNamespace(objects: ProjectObjects, app: Application)
   });
 }
 
-async function spreadNamespace(
+async function spreadProject(
   invocation: Invocation,
   objects: ProjectObjects,
   app: Application,
@@ -115,9 +114,10 @@ async function spreadNamespace(
   if (app.zones.length === 0) return;
   const placement = await objects.get('Placement', 'placement');
   if (String(placement?.spec?.['zones']) === String(app.zones)) return;
-  const args = parseArguments(spreadCommand, [app.namespace, `--over=${app.zones.join()}`]);
-  await spreadCommand
-    .run({ ...invocation, command: spreadCommand, args })
+  const { terminal } = invocation;
+  const { client } = await invocation.session();
+  await spreadNamespace({ client, terminal }, { namespace: app.namespace, zones: app.zones })
+    .then((outcome) => printSpread(terminal, outcome))
     .catch((error: unknown) => {
       if (!isForbidden(error)) throw error;
       throw refused(
@@ -238,7 +238,7 @@ async function deploy(invocation: Invocation, project: ComposeProject): Promise<
       (resolution) => prepareImages(resolution, options),
     );
     const app = checked(invocation, translate(resolved));
-    await spreadNamespace(invocation, objects, app);
+    await spreadProject(invocation, objects, app);
     await prepareProtection(invocation, objects, app);
     const { plan, reruns, text } = await showPlan(
       objects,

@@ -4,13 +4,14 @@ import { applyManifest, type Outcome } from '../../objects/apply/apply-manifest.
 import { manifestsOf } from '../../objects/apply/manifests.ts';
 import { LAST_APPLIED } from '../../objects/apply/takeover.ts';
 import type { Client, Request } from '../../client/client.ts';
-import { throughOutage } from '../../client/outage.ts';
 import { pathOf, type Resource } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
-import { withQuery, type ApiList } from '../../client/watch.ts';
+import type { ApiList } from '../../client/watch.ts';
 import { alreadyExists, asFailure, CommandFailure, isNotFound } from '../../shell/failure.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { RECORD_LABEL, selectorOf } from '../translate/names.ts';
+import { throughOutage } from '../../client/waiting.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 /** The kinds that the translation produces, in the order in which they are removed. */
 const OWNED_KINDS = [

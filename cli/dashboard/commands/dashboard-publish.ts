@@ -4,7 +4,7 @@ import type { Client } from '../../client/client.ts';
 import type { ApiObject } from '../../client/watch.ts';
 import type { Command } from '../../shell/command.ts';
 import { isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
-import { askAccess } from '../../access/access-resources.ts';
+import { requireAccessApi } from '../../access/revocation.ts';
 
 const NAME = 'dashboard publish';
 /** Peers read the published name from the Ingress of this name: `actors/objects/users/published-host.ts`. */
@@ -91,7 +91,7 @@ export const dashboardPublishCommand: Command = {
       throw wrongUsage('Specify one DNS name, such as skein.example.org.', NAME);
     const { client } = await session();
     // An earlier release would leave the Service without endpoints.
-    await askAccess(client, { path: 'users' });
+    await requireAccessApi(client, client.api.users.list());
     const found = await client.json<ApiObject>({ path: CLASS_PATH }).catch((error: unknown) => {
       throw isNotFound(error) ? refused('The IngressClass skein is missing: create it.') : error;
     });

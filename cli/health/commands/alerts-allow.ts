@@ -2,13 +2,7 @@
 
 import type { Command } from '../../shell/command.ts';
 import { EXIT, refused } from '../../shell/failure.ts';
-import { SKEIN_API } from './alerts.ts';
-
-const PATH = `${SKEIN_API}/alertsettings`;
-
-interface Settings {
-  readonly spec: { readonly allowedTargets: readonly string[] };
-}
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
 export const alertsAllowCommand: Command = {
   name: 'alerts allow',
@@ -20,7 +14,7 @@ export const alertsAllowCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const { client } = await session();
     const given = args.positionals.map((target) => target.toLowerCase());
-    let { allowedTargets } = (await client.json<Settings>({ path: `${PATH}/zone` })).spec;
+    let { allowedTargets } = (await client.api.alertSettings.get(ZONE_SETTINGS)).spec;
     if (args.isSet('remove') === true) {
       const unknown = given.find((target) => !allowedTargets.includes(target));
       if (unknown !== undefined) {
@@ -28,10 +22,7 @@ export const alertsAllowCommand: Command = {
       }
       allowedTargets = allowedTargets.filter((target) => !given.includes(target));
     } else allowedTargets = [...new Set([...allowedTargets, ...given])];
-    if (given.length > 0) {
-      const body = { apiVersion: 'skein.dev/v1', kind: 'AlertSettings', spec: { allowedTargets } };
-      await client.json({ method: 'POST', path: PATH, body });
-    }
+    if (given.length > 0) await client.api.alertSettings.create({ spec: { allowedTargets } });
     const others = allowedTargets.length === 0 ? ' only' : `, and to ${allowedTargets.join(', ')}`;
     terminal.out(`Receivers of namespaces may send to public addresses${others}\n`);
     return EXIT.done;

@@ -11,7 +11,7 @@ import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable, visible } from '../../output/table.ts';
 import { everyNamespaceFlags, type Command, type Invocation } from '../../shell/command.ts';
 import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
-import { listInScope } from './alerts.ts';
+import { listInScope } from '../alert-scope-flags.ts';
 
 const NAME = 'alerts rules';
 
@@ -148,7 +148,7 @@ export const alertsRulesCommand: Command = {
       await load(invocation);
       return EXIT.done;
     }
-    const found = await listInScope<AlertRuleObject>(invocation, 'alertrules', 'rules');
+    const found = await listInScope(invocation, (api) => api.alertRules, 'rules');
     if (format === 'json' || format === 'yaml') terminal.out(formatValue(found, format));
     else if (found.items.length > 0) terminal.out(rulesText(found.items));
     else terminal.out('No rules besides the built-in ones. Add some: skein alerts rules -f FILE\n');

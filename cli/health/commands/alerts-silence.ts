@@ -4,25 +4,16 @@ import { lifetimeFlag, selectorFlag, type Command } from '../../shell/command.ts
 import { parseSeconds } from '../../shell/durations.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
 import { formatTable } from '../../output/table.ts';
-import { pathIn, scopeOf, SKEIN_API } from './alerts.ts';
+import { scopeOf } from '../alert-scope-flags.ts';
+import type { Api } from '../../client/api/api.ts';
+import type { Client } from '../../client/client.ts';
+import type { SilenceObject } from '../../../actors/index.ts';
 
 const NAME = 'alerts silence';
 const EVERY_RULE = 'all';
 
-const pathOf = (namespace: string | undefined): string =>
-  namespace === undefined ? `${SKEIN_API}/alertsilences` : pathIn(namespace, 'namespacesilences');
-
-interface SilenceObject {
-  readonly metadata: { readonly name: string };
-  readonly spec: {
-    readonly rule?: string;
-    readonly name?: string;
-    readonly selector?: string;
-    readonly until: string;
-    readonly why: string;
-  };
-  readonly status: { readonly by: string };
-}
+const silencesIn = ({ api }: Client, namespace: string | undefined): Api['alertSilences'] =>
+  namespace === undefined ? api.alertSilences : api.namespaceSilences(namespace);
 
 function row({ metadata, spec, status }: SilenceObject): readonly string[] {
   const about = [spec.name, spec.selector].filter((one) => one !== undefined).join(' ');
@@ -56,9 +47,10 @@ export const alertsSilenceCommand: Command = {
       throw wrongUsage('Specify one rule and at most one object or machine.', NAME);
     if (rule === undefined) {
       const { client } = await session();
-      const { items } = await client.json<{ readonly items: readonly SilenceObject[] }>({
-        path: pathOf(await scopeOf(invocation, 'list', 'alertsilences')),
-      });
+      const items = await silencesIn(
+        client,
+        await scopeOf(invocation, 'list', 'alertsilences'),
+      ).list();
       const header = ['ID', 'RULE', 'ABOUT', 'UNTIL', 'BY', 'WHY'];
       terminal.out(
         items.length === 0 ? 'No silences.\n' : formatTable([header, ...items.map(row)]),
@@ -79,14 +71,7 @@ export const alertsSilenceCommand: Command = {
     };
     const { client } = await session();
     const namespace = await scopeOf(invocation, 'create', 'alertsilences');
-    const kind = namespace === undefined ? 'AlertSilence' : 'NamespaceSilence';
-    const body = { apiVersion: 'skein.dev/v1', kind, spec };
-    const made = await client.json<SilenceObject>({
-      method: 'POST',
-      path: pathOf(namespace),
-      body,
-    });
-    const { metadata, spec: set } = made;
+    const { metadata, spec: set } = await silencesIn(client, namespace).create({ spec });
     const where = namespace === undefined ? '' : `, in namespace ${namespace}`;
     terminal.out(`silence ${metadata.name} is active until ${set.until}${where}\n`);
     return EXIT.done;
@@ -113,10 +98,7 @@ export const alertsUnsilenceCommand: Command = {
     for (const id of args.positionals) {
       // The id of a namespace's silence is NAMESPACE.HASH.
       const namespace = /^([^.]+)\./.exec(id)?.[1];
-      await client.json({
-        method: 'DELETE',
-        path: `${pathOf(namespace)}/${encodeURIComponent(id)}`,
-      });
+      await silencesIn(client, namespace).delete(id);
       terminal.out(`silence ${id} ended\n`);
     }
     return EXIT.done;

@@ -1,10 +1,11 @@
 // `skein alerts to`, `skein alerts test`: add an alert receiver, and send it a test notification.
 
-import { RECEIVER_SECRET_TYPE } from '../../../actors/index.ts';
+import { RECEIVER_SECRET_TYPE, type ObjectTypes } from '../../../actors/index.ts';
 import type { Client } from '../../client/client.ts';
 import type { Command } from '../../shell/command.ts';
-import { EXIT, isConflict, refused, wrongUsage } from '../../shell/failure.ts';
-import { pathIn, scopeOf, SKEIN_API } from './alerts.ts';
+import { EXIT, isConflict, refused, wrongUsage, alreadyExists } from '../../shell/failure.ts';
+import { scopeOf } from '../alert-scope-flags.ts';
+import type { Fields } from '../../client/api/collection.ts';
 
 /** Longer than the 15 s that an alert receiver has to respond. */
 const TEST_TIMEOUT_MS = 25_000;
@@ -37,11 +38,9 @@ async function test(
   receiver: string,
   namespace: string | undefined,
 ): Promise<void> {
-  const kind = namespace === undefined ? 'AlertTest' : 'NamespaceAlertTest';
-  const body = { apiVersion: 'skein.dev/v1', kind, spec: { receiver } };
-  const path =
-    namespace === undefined ? `${SKEIN_API}/alerttests` : pathIn(namespace, 'namespacealerttests');
-  await client.json({ method: 'POST', path, body, timeoutMs: TEST_TIMEOUT_MS });
+  const tests =
+    namespace === undefined ? client.api.alertTests : client.api.namespaceAlertTests(namespace);
+  await tests.create({ spec: { receiver } }, { timeoutMs: TEST_TIMEOUT_MS });
 }
 
 export const alertsToCommand: Command = {
@@ -83,11 +82,8 @@ export const alertsToCommand: Command = {
     const from = args.text('from');
     const severity = args.text('severity');
     const namespace = await scopeOf(invocation, 'create', 'alertreceivers');
-    const kind = namespace === undefined ? 'AlertReceiver' : 'NamespaceReceiver';
     const secret = namespace === undefined ? `kube-system/${secretName}` : secretName;
     const receiver = {
-      apiVersion: 'skein.dev/v1',
-      kind,
       metadata: { name },
       spec: {
         type,
@@ -97,29 +93,24 @@ export const alertsToCommand: Command = {
         ...(mails.length > 0 && { to: mails }),
         ...(from !== undefined && { from }),
       },
-    };
+    } as Fields<ObjectTypes['AlertReceiver']>;
     const { client } = await session();
-    const path =
+    const receivers =
       namespace === undefined
-        ? `${SKEIN_API}/alertreceivers`
-        : pathIn(namespace, 'namespacereceivers');
+        ? client.api.alertReceivers
+        : client.api.namespaceReceivers(namespace);
     const home = namespace ?? 'kube-system';
     try {
       // A dry run comes first, so that a refusal leaves no Secret behind.
-      await client.json({ method: 'POST', path: `${path}?dryRun=All`, body: receiver });
+      await receivers.create(receiver, { query: { dryRun: 'All' } });
       if (data !== undefined) {
         const metadata = { name: secretName, namespace: home };
         const typed = namespace === undefined ? {} : { type: RECEIVER_SECRET_TYPE };
-        const body = { apiVersion: 'v1', kind: 'Secret', metadata, ...typed, stringData: data };
-        await client.json({
-          method: 'POST',
-          path: `/api/v1/namespaces/${encodeURIComponent(home)}/secrets`,
-          body,
-        });
+        await client.api.secrets(home).create({ metadata, ...typed, stringData: data });
       }
-      await client.json({ method: 'POST', path, body: receiver });
+      await receivers.create(receiver);
     } catch (error) {
-      if (!isConflict(error) && !isThere(error)) throw error;
+      if (!isConflict(error) && !alreadyExists(error)) throw error;
       const removal = namespace === undefined ? `them: skein delete alertreceiver ${name};` : 'it:';
       const what =
         namespace === undefined ? `receiver ${name} or its Secret` : `Secret ${secretName}`;
@@ -128,16 +119,13 @@ export const alertsToCommand: Command = {
       );
     }
     terminal.out(
-      `${kind.toLowerCase()}.skein.dev/${name} created${namespace === undefined ? '' : ` for the alerts of namespace ${namespace}`}\n`,
+      `${receivers.kind.toLowerCase()}.skein.dev/${name} created${namespace === undefined ? '' : ` for the alerts of namespace ${namespace}`}\n`,
     );
     await test(client, name, namespace);
     terminal.out(`Sent a test notification to ${name}: check that it arrived\n`);
     return EXIT.done;
   },
 };
-
-const isThere = (error: unknown): boolean =>
-  (error as { readonly status?: { readonly reason?: string } }).status?.reason === 'AlreadyExists';
 
 export const alertsTestCommand: Command = {
   name: 'alerts test',

@@ -2,46 +2,14 @@
 
 import type { Command } from '../../shell/command.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
-import { formatObjects, outputFormat } from '../../output/object-output.ts';
+import { outputFormat, formatSkeinObjects } from '../../output/object-output.ts';
 import { cellText, formatTable } from '../../output/table.ts';
-import type { Resource } from '../../client/resources.ts';
 import { ageText } from '../../output/outline.ts';
-import type { ApiObject } from '../../client/watch.ts';
-
-/** An object of kind Peer in skein.dev/v1. */
-export interface PeerObject extends ApiObject {
-  readonly status?: {
-    readonly state?: string;
-    readonly role?: string;
-    readonly api?: string;
-    readonly nodeAddress?: string;
-    readonly load?: { readonly cpu?: number; readonly memory?: number };
-    readonly version?: string;
-    readonly drivers?: readonly string[];
-    readonly price?: string;
-    readonly unschedulable?: boolean;
-    /** When the queried peer received the newest of this peer's gossiped values. */
-    readonly factsTime?: string;
-  };
-}
-
-export const PEERS_PATH = '/apis/skein.dev/v1/peers';
-
-const resource: Resource = {
-  group: 'skein.dev',
-  version: 'v1',
-  plural: 'peers',
-  singular: 'peer',
-  kind: 'Peer',
-  shortNames: [],
-  categories: [],
-  namespaced: false,
-  verbs: ['get', 'list', 'delete'],
-};
+import type { PeerObject } from '../../../actors/index.ts';
 
 /** The peer's Raft role, with a note if the peer is a witness. */
 const roleText = (peer: PeerObject): string | undefined =>
-  peer.spec?.['witness'] === true ? `${peer.status?.role},witness` : peer.status?.role;
+  peer.spec.witness === true ? `${peer.status.role},witness` : peer.status.role;
 
 const percent = (part: number | undefined): string =>
   part === undefined ? '' : `${Math.round(part * 100)}%`;
@@ -51,19 +19,19 @@ const WIDE = ['JOINED', 'API', 'NODE-ADDRESS', 'ADDRESSES', 'PEER-ID', 'LABELS']
 
 /** Like a Node's status, the state also shows why no new pods are scheduled on the peer. */
 const stateText = ({ status }: PeerObject): string | undefined =>
-  status?.unschedulable === true ? `${status.state},cordoned` : status?.state;
+  status.unschedulable === true ? `${status.state},cordoned` : status.state;
 
 const ageOf = (time: string | undefined, nowMs: number): string =>
   time === undefined ? '' : ageText(time, nowMs);
 
 function row(peer: PeerObject, isWide: boolean, nowMs: number): readonly string[] {
-  const { metadata, spec = {}, status = {} } = peer;
-  const labels = Object.entries((spec['labels'] ?? {}) as Readonly<Record<string, string>>);
+  const { metadata, spec, status } = peer;
+  const labels = Object.entries(spec.labels);
   const cells = [
-    metadata?.name,
+    metadata.name,
     stateText(peer),
     roleText(peer),
-    spec['zone'],
+    spec.zone,
     percent(status.load?.cpu),
     percent(status.load?.memory),
     status.drivers?.join(',') ?? '',
@@ -72,11 +40,11 @@ function row(peer: PeerObject, isWide: boolean, nowMs: number): readonly string[
     ageOf(status.factsTime, nowMs),
   ];
   const more = [
-    ageOf(metadata?.creationTimestamp, nowMs),
+    ageOf(metadata.creationTimestamp, nowMs),
     status.api,
     status.nodeAddress,
-    ((spec['addresses'] ?? []) as readonly string[]).join(','),
-    spec['peerId'],
+    spec.addresses.join(','),
+    spec.peerId,
     labels.map(([key, value]) => `${key}=${value}`).join(','),
   ];
   return [...cells, ...(isWide ? more : [])].map(cellText);
@@ -109,20 +77,14 @@ export const peersCommand: Command = {
     }
     const format = outputFormat(args.text('output'), 'peers');
     const { client } = await session();
-    const { items } = await client.json<{ readonly items: readonly PeerObject[] }>({
-      path: PEERS_PATH,
-    });
-    const nameOf = ({ metadata }: PeerObject): string => metadata?.name ?? '';
-    const peers = [...items].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
-    if (format === 'table' || format === 'wide') terminal.out(peersTable(peers, format === 'wide'));
-    else
-      terminal.out(
-        formatObjects(
-          peers.map((object) => ({ resource, object })),
-          format,
-          false,
-        ),
-      );
+    const items = await client.api.peers.list();
+    const peers = items.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+    const isTable = format === 'table' || format === 'wide';
+    terminal.out(
+      isTable
+        ? peersTable(peers, format === 'wide', client.clock.wallMs())
+        : formatSkeinObjects('peer', peers, format),
+    );
     return EXIT.done;
   },
 };

@@ -2,49 +2,9 @@
 
 import type { Command } from '../../shell/command.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
-import { formatValue, outputFormat } from '../../output/object-output.ts';
+import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
-
-/** The address of a Service at one peer. */
-export interface Frontend {
-  readonly namespace: string;
-  readonly service: string;
-  readonly portName?: string;
-  readonly port: number;
-  /** HOST:PORT. */
-  readonly address: string;
-  /** The number of ready endpoints. */
-  readonly endpoints: number;
-  /** Ready pods in other zones; absent when there are none. */
-  readonly elsewhere?: number;
-}
-
-/** An object of kind PeerStatus in skein.dev/v1. */
-export interface PeerStatus {
-  readonly status: {
-    readonly peer: string;
-    readonly name: string;
-    readonly zone: string;
-    readonly version: string;
-    readonly role: string;
-    readonly leader?: string;
-    readonly term: number;
-    readonly revision: number;
-    readonly appliedIndex: number;
-    /** Null if the peer has not reached a quorum since it started. */
-    readonly staleMs: number | null;
-    readonly voters: readonly string[];
-    readonly learners: readonly string[];
-    /** The voters and learners that run no pods; absent in answers of older versions. */
-    readonly witnesses?: readonly string[];
-    /** Absent for a witness. */
-    readonly nodeAddress?: string;
-    readonly fullDisks?: readonly string[];
-    readonly fronts: readonly Frontend[];
-  };
-}
-
-export const STATUS_PATH = '/apis/skein.dev/v1/peerstatuses/self';
+import type { PeerStatusOfAnyRelease } from '../../client/api/health-resources.ts';
 
 /** If the data is older than this, its age is shown. */
 const FRESH_MS = 2_000;
@@ -60,7 +20,7 @@ const fullDisksLine = (names: readonly string[]): readonly (readonly [string, st
   names.length === 0 ? [] : [['Full disks', `${[...names].sort().join(', ')}: free some space`]];
 
 /** Formats the status for people. */
-export function statusText({ status }: PeerStatus): string {
+export function statusText({ status }: Pick<PeerStatusOfAnyRelease, 'status'>): string {
   const { witnesses = [] } = status;
   const isWitness = witnesses.includes(status.name);
   const names = (peers: readonly string[]): string =>
@@ -112,10 +72,7 @@ export const statusCommand: Command = {
       throw wrongUsage('Specify the peer with --peer: `skein status --peer NAME`.', 'status');
     }
     const { client } = await session();
-    const status = await client.json<PeerStatus>({ path: STATUS_PATH });
-    terminal.out(
-      format === 'json' || format === 'yaml' ? formatValue(status, format) : statusText(status),
-    );
+    terminal.out(formatResult(await client.api.peerStatuses.get('self'), format, statusText));
     return EXIT.done;
   },
 };

@@ -2,7 +2,6 @@
 
 import type { Command } from '../../shell/command.ts';
 import { VERSION } from '../../version.ts';
-import { STATUS_PATH, type PeerStatus } from './status.ts';
 
 export const versionCommand: Command = {
   name: 'version',
@@ -14,7 +13,7 @@ export const versionCommand: Command = {
     terminal.out(`skein ${VERSION}\n`);
     if (args.isSet('client') === true) return;
     const { client } = await session();
-    const { status } = await client.json<PeerStatus>({ path: STATUS_PATH });
+    const { status } = await client.api.peerStatuses.get('self');
     const { gitVersion } = await client.json<{ gitVersion: string }>({ path: '/version' });
     terminal.out(`peer  ${status.version} (${status.name}, Kubernetes API ${gitVersion})\n`);
   },

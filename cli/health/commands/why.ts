@@ -1,7 +1,11 @@
 // `skein why`: shows the diagnoser's findings about the cluster, an object or a URL. It also explains where a pod can
 // run, how a Deployment is spread over zones, what the loss of a machine or zone would stop, and whether policies allow a connection.
 
-import { mergeFindings, type FindingObject } from '../../../actors/index.ts';
+import {
+  mergeFindings,
+  type FindingObject,
+  type ExplanationObject,
+} from '../../../actors/index.ts';
 import { listFindings } from '../../client/findings.ts';
 import { listEverywhere } from '../../client/own-namespaces.ts';
 import type { Session } from '../../client/session.ts';
@@ -18,48 +22,20 @@ import { isForbidden, isNotFound, refused, wrongUsage } from '../../shell/failur
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import { fullName, pathOf, targetsOf } from '../../client/resources.ts';
-import {
-  EVACUATIONS,
-  replicasText,
-  priceText,
-  type Evacuation,
-} from '../../zones/commands/evacuate.ts';
 import { zoneLossText } from '../why-zone.ts';
 import { fetchForecast, forecastText } from '../../output/forecast-text.ts';
 import { unlessUnavailable } from '../../storage/volume-reports.ts';
+import { replicasText, priceText } from '../../zones/evacuation-text.ts';
 
 const NAME = 'why';
 /** The kinds whose scheduling the resource `explanations` describes. */
 const SCHEDULED = new Set(['pods', 'jobs', 'deployments']);
 
-/** An object of kind Explanation in skein.dev/v1. */
-interface Explanation {
-  readonly status: {
-    readonly summary: string;
-    readonly nodes: readonly {
-      readonly node: string;
-      readonly reason?: string;
-      readonly remedy?: string;
-    }[];
-    /** Present for a Deployment that is spread over zones. */
-    readonly zones?: readonly {
-      readonly zone: string;
-      readonly copies: number;
-      readonly ready: number;
-      readonly isLost?: boolean;
-      readonly price?: number;
-      readonly ifLost: Readonly<Record<string, number>>;
-    }[];
-    readonly events: readonly {
-      readonly time: string;
-      readonly reason?: string;
-      readonly message?: string;
-      readonly count: number;
-    }[];
-  };
-}
-
-function explanationText({ status }: Explanation, hasFindings: boolean, nowMs: number): string {
+function explanationText(
+  { status }: ExplanationObject,
+  hasFindings: boolean,
+  nowMs: number,
+): string {
   const { summary, nodes, events, zones = [] } = status;
   const ofNodes = nodes.map(({ node, reason = 'the pod fits', remedy = '' }) => [
     node,
@@ -212,24 +188,19 @@ export const whyCommand: Command = {
     }
     const isValue = format === 'json' || format === 'yaml';
     if (target.resource.plural === 'zones') {
-      const path = `${EVACUATIONS}/${encodeURIComponent(target.name)}`;
-      const loss = await client.json<Evacuation>({ path });
+      const loss = await client.api.evacuations.get(target.name);
       if (isValue) return terminal.out(formatValue(loss, format));
       const forecast = await unlessUnavailable(fetchForecast(client, 'zone', target.name));
       return terminal.out(zoneLossText(loss, forecast?.claims ?? []));
     }
-    const name = encodeURIComponent(`${target.resource.plural}.${target.name}`);
-    const query = new URLSearchParams();
-    for (const flag of ['from', 'port'] as const) {
-      const value = args.text(flag);
-      if (value !== undefined) query.set(flag, value);
-    }
-    if (query.has('port') && !query.has('from')) {
+    const from = args.text('from');
+    const port = args.text('port');
+    if (port !== undefined && from === undefined) {
       throw wrongUsage('--port needs --from, the pod that connects.', NAME);
     }
     const { resource } = target;
     const about = { about: `${resource.kind}/${target.name}`, starting: 'true', logs: 'true' };
-    if (!SCHEDULED.has(resource.plural) && !query.has('from')) {
+    if (!SCHEDULED.has(resource.plural) && from === undefined) {
       await client.json({ path: pathOf(resource, namespace, target.name) });
       const findings = await listFindings(client, resource.namespaced ? namespace : '', about);
       printFindings(invocation, findings, `with ${fullName(resource, target.name)}`);
@@ -239,15 +210,17 @@ export const whyCommand: Command = {
           : undefined;
       return forecast && terminal.out(`\n${forecastText(target.name, forecast)}`);
     }
-    const path = `/apis/skein.dev/v1/namespaces/${namespace}/explanations/${name}?${query.toString()}`;
-    const explanation = await client.json<Explanation>({ path });
+    const explanation = await client.api
+      .explanations(namespace)
+      .get(`${resource.plural}.${target.name}`, { query: { from, port } });
     // Peers of earlier releases have no findings, and roles written for them do not allow any.
-    const findings = query.has('from')
-      ? []
-      : await listFindings(client, namespace, about).catch((error: unknown) => {
-          if (isNotFound(error) || isForbidden(error)) return [];
-          throw error;
-        });
+    const findings =
+      from !== undefined
+        ? []
+        : await listFindings(client, namespace, about).catch((error: unknown) => {
+            if (isNotFound(error) || isForbidden(error)) return [];
+            throw error;
+          });
     const status = { ...explanation.status, ...(findings.length > 0 && { findings }) };
     const texts = [
       explanationText(explanation, findings.length > 0, Date.now()),

@@ -3,46 +3,16 @@
 import type { Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { bytesText } from '../../output/amounts.ts';
-import { formatValue, outputFormat } from '../../output/object-output.ts';
+import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
+import { type Fields, ZONE_SETTINGS } from '../../client/api/collection.ts';
+import type { ImageListing, ImageSettingsObject } from '../../../actors/index.ts';
 
 const SHOW = 'images';
 const SET = 'images set';
-const IMAGES = '/apis/skein.dev/v1/images';
-const SETTINGS = '/apis/skein.dev/v1/imagesettings';
-
-interface ImageList {
-  readonly items: readonly {
-    readonly metadata: { readonly name: string };
-    readonly spec: { readonly names: readonly string[] };
-    readonly status: {
-      readonly sizeBytes: number;
-      readonly peers: readonly string[];
-      readonly localOnly?: readonly string[];
-    };
-  }[];
-  readonly peers: readonly {
-    readonly name: string;
-    readonly images?: number;
-    readonly usedBytes?: number;
-    /** The names of the loaded images that the peer stores. */
-    readonly loaded?: readonly string[];
-    readonly why?: string;
-  }[];
-}
-
-interface Settings {
-  readonly spec: {
-    readonly mirrors: Readonly<Record<string, readonly string[]>>;
-    readonly credentials?: string;
-    readonly mirrorSecret?: string;
-    readonly whenAway: 'known' | 'none';
-  };
-}
-
 const output = { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } };
 
-function imagesText({ items, peers }: ImageList): string {
+function imagesText({ items, peers }: ImageListing): string {
   const images = items.map(({ metadata, spec, status }) => [
     spec.names.join(', ') || metadata.name,
     bytesText(status.sizeBytes),
@@ -65,7 +35,7 @@ function imagesText({ items, peers }: ImageList): string {
   ].join('\n');
 }
 
-const settingsText = ({ spec }: Settings): string =>
+const settingsText = ({ spec }: ImageSettingsObject): string =>
   formatTable([
     ...Object.entries(spec.mirrors).map(([registry, urls]) => [registry, urls.join(', ')]),
     ...(spec.credentials === undefined ? [] : [['Credentials', `Secret ${spec.credentials}`]]),
@@ -89,9 +59,7 @@ export const imagesCommand: Command = {
     const format = outputFormat(args.text('output'), SHOW);
     if (args.positionals.length > 0) throw wrongUsage('This command takes no arguments.', SHOW);
     const { client } = await session();
-    const found = await client.json<ImageList>({ path: IMAGES });
-    const isData = format === 'json' || format === 'yaml';
-    terminal.out(isData ? formatValue(found, format) : imagesText(found));
+    terminal.out(formatResult(await client.api.images.listing(), format, imagesText));
   },
 };
 
@@ -147,11 +115,10 @@ export const imagesSetCommand: Command = {
     const spec = { mirrors, credentials, mirrorSecret, whenAway: args.text('when-away') };
     const { client } = await session();
     const isChange = Object.values(spec).some((value) => value !== undefined);
-    const body = { apiVersion: 'skein.dev/v1', kind: 'ImageSettings', spec };
-    const found = await client.json<Settings>(
-      isChange ? { method: 'POST', path: SETTINGS, body } : { path: `${SETTINGS}/zone` },
-    );
-    const isData = format === 'json' || format === 'yaml';
-    terminal.out(isData ? formatValue(found, format) : settingsText(found));
+    const { imageSettings } = client.api;
+    const found = isChange
+      ? await imageSettings.create({ spec } as Fields<ImageSettingsObject>)
+      : await imageSettings.get(ZONE_SETTINGS);
+    terminal.out(formatResult(found, format, settingsText));
   },
 };

@@ -28,7 +28,6 @@ export const demoCommand: Command = {
       );
     }
     const { SKEIN_MESH_PORT, SKEIN_API_PORT, npm_lifecycle_event } = terminal.environment;
-    terminal.goOnUnread();
     return runDemo({
       // A peer cannot change its zone, so the single-zone and the multi-zone demo use separate directories.
       directory: join(terminal.directory, '.skein', ...(zones === undefined ? [] : ['zones'])),

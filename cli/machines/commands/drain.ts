@@ -8,10 +8,11 @@ import { delay, portsOf } from '../../client/command-ports.ts';
 import { CommandFailure, EXIT, isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
 import { localClaims } from '../../storage/local-data.ts';
 import { pathOf } from '../../client/resources.ts';
-import { waitUntil, withQuery, type ApiList, type ApiObject } from '../../client/watch.ts';
+import { waitUntil, type ApiList, type ApiObject } from '../../client/watch.ts';
 import { nodeNames, setUnschedulable } from './cordon.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { moveVolumesOff } from '../../storage/volume-moves.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 /** If a disruption budget forbids an eviction, it is tried again after this time. */
 const RETRY_MS = 2_000;

@@ -3,7 +3,6 @@
 import type { Command } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { localClaims } from '../../storage/local-data.ts';
-import { STATUS_PATH, type PeerStatus } from '../../health/commands/status.ts';
 import { moveVolumesOff } from '../../storage/volume-moves.ts';
 
 /** The peer answers only after it has left: it hands over its images, and waits for its pods to end. */
@@ -26,7 +25,7 @@ export const leaveCommand: Command = {
       throw wrongUsage('Specify the peer with --peer: `skein leave --peer NAME`.', 'leave');
     }
     const { client, resources } = await session();
-    const { status } = await client.json<PeerStatus>({ path: STATUS_PATH });
+    const { status } = await client.api.peerStatuses.get('self');
     const isWitness = status.witnesses?.includes(status.name) === true;
     if (args.isSet('move-volumes') === true) await moveVolumesOff(client, status.name, terminal);
     const claims = await localClaims(client, await resources(), status.name);

@@ -4,7 +4,7 @@ import { EPHEMERAL_LABEL } from '../../../actors/index.ts';
 import { formatHostPort, parseToken, tokenKey } from '../../../mesh/index.ts';
 import { unwrap } from '../../../runtime/index.ts';
 import type { Client } from '../../client/client.ts';
-import { priceOf, providerIdOf } from '../host/host-flags.ts';
+import { providerIdOf } from '../host/host-flags.ts';
 import { joinCandidates } from '../add-plan.ts';
 import { apiSponsor } from '../sponsor.ts';
 import { userDataOf, type UserDataInput } from '../user-data.ts';
@@ -14,6 +14,7 @@ import { parseSeconds } from '../../shell/durations.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import type { Arguments } from '../../shell/flags.ts';
 import { installCommand } from './install.ts';
+import { priceOf } from '../../shell/joining-flags.ts';
 
 const NAME = 'machines cloud-init';
 const DEFAULT_TTL = '365d';

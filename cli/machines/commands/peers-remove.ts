@@ -4,7 +4,6 @@ import type { Client } from '../../client/client.ts';
 import type { Command } from '../../shell/command.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
 import { handOverImages, leaveDataFlag } from '../../images/image-handover.ts';
-import { PEERS_PATH } from '../../health/commands/peers.ts';
 import { fetchForecast } from '../../output/forecast-text.ts';
 
 const REJOIN_HINT =
@@ -48,8 +47,8 @@ export const peersRemoveCommand: Command = {
       throw wrongUsage('Specify one peer: `skein peers` lists them.', 'peers remove');
     }
     const { client } = await session();
-    await handOverImages(invocation, { node: name }, args.isSet('leave-data') === true);
-    await client.json({ method: 'DELETE', path: `${PEERS_PATH}/${encodeURIComponent(name)}` });
+    await handOverImages({ client, terminal }, { node: name }, args.isSet('leave-data') === true);
+    await client.api.peers.delete(name);
     terminal.out(`${name} removed\n`);
     terminal.err(
       'The peer is no longer a member, and its pods are rescheduled. It can rejoin only with a new token.\n',

@@ -57,7 +57,6 @@ const isPlannedRestart = (error: unknown): boolean =>
 
 async function host(invocation: Invocation, address: string | undefined): Promise<number> {
   const { terminal } = invocation;
-  terminal.goOnUnread();
   const log = createStreamLogger({
     stream: terminal.errStream,
     clock: createSystemClock(),

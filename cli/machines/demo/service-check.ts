@@ -4,8 +4,8 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { sendHttpRequest } from '../../../runtime/index.ts';
 import type { Client } from '../../client/client.ts';
-import { STATUS_PATH, type Frontend, type PeerStatus } from '../../health/commands/status.ts';
 import { refused } from '../../shell/failure.ts';
+import type { PeerStatus } from '../../../actors/index.ts';
 
 /** How often the peers are asked again. */
 const POLL_INTERVAL_MS = 100;
@@ -48,9 +48,9 @@ export const frontendOf = (
   service: string,
   endpoints: number,
   options: CheckOptions,
-): Promise<Frontend> =>
+): Promise<PeerStatus['status']['fronts'][number]> =>
   repeatUntil(`a frontend of ${service} with ${endpoints} endpoints`, options, async () => {
-    const { status } = await client.json<PeerStatus>({ path: STATUS_PATH });
+    const { status } = await client.api.peerStatuses.get('self');
     return status.fronts.find(
       (frontend) => frontend.service === service && frontend.endpoints >= endpoints,
     );

@@ -1,6 +1,6 @@
 // Parses the flags of `up` and `join` into the options of a peer.
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { HostOptions, HostTaint, ListenAddress } from '../../../actors/index.ts';
 import type { Logger } from '../../../runtime/index.ts';
@@ -8,20 +8,21 @@ import { auditFlags, auditOf } from './audit-flags.ts';
 import type { FlagDefinitions, Arguments } from '../../shell/flags.ts';
 import { credentialProviderFlags, credentialProvidersOf } from './credential-provider-flags.ts';
 import { budgetOf } from './disk-budget.ts';
-import { refused, wrongUsage } from '../../shell/failure.ts';
+import { wrongUsage } from '../../shell/failure.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
 import { logFlags, logsOf } from './log-flags.ts';
 import { internalAddressOf, publicAddressesOf } from './public-addresses.ts';
 import { rangeFlags, rangesOf } from './range-flags.ts';
-import { readInput, type Terminal } from '../../shell/terminal.ts';
+import type { Terminal } from '../../shell/terminal.ts';
+import { priceOf, readToken } from '../../shell/joining-flags.ts';
 
 /** The default mesh port, for TCP and UDP. */
 export const DEFAULT_MESH_PORT = 7460;
 export const DEFAULT_API_PORT = 6443;
 
 const EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'] as const;
-const TOKEN_LIMIT_BYTES = 4_096;
+
 /** The most addresses that one peer may announce. */
 const ANNOUNCE_LIMIT = 8;
 const DRIVERS = ['cri', 'process'] as const;
@@ -161,31 +162,6 @@ function parseName(flag: string, text: string): string {
   );
 }
 
-/** Reads the token from --token, --token-file or standard input; undefined when there is none. */
-export async function readToken(args: Arguments, terminal: Terminal): Promise<string | undefined> {
-  const text = args.text('token');
-  const file = args.text('token-file');
-  if (text !== undefined && file !== undefined) {
-    throw wrongUsage('Give --token or --token-file, not both.', 'join');
-  }
-  if (file !== undefined && file !== '-') return readTokenFile(resolve(terminal.directory, file));
-  if (text !== '-' && file !== '-') return text?.trim();
-  const token = (await readInput(terminal, TOKEN_LIMIT_BYTES)).trim();
-  if (token === '') throw refused('Standard input holds no token.');
-  return token;
-}
-
-function readTokenFile(path: string): string {
-  let token: string;
-  try {
-    token = readFileSync(path, 'utf8').trim();
-  } catch (error) {
-    throw refused(`Cannot read the token from ${path}: ${(error as Error).message}.`);
-  }
-  if (token === '') throw refused(`The file ${path} holds no token.`);
-  return token;
-}
-
 /** The container drivers from the flags, without duplicates and in a fixed order. */
 function driversOf(args: Arguments): HostOptions['drivers'] {
   const given = args.texts('driver');
@@ -215,12 +191,6 @@ function networkOf(args: Arguments): HostOptions['network'] {
       'between peers take tens of milliseconds, otherwise lan.',
     'up',
   );
-}
-
-export function priceOf(args: Arguments, command = 'up'): string | undefined {
-  const price = args.text('price');
-  if (price === undefined || /^\d{1,9}(\.\d{1,9})?$/.test(price)) return price;
-  throw wrongUsage(`--price ${JSON.stringify(price)} is not an amount such as 0.12.`, command);
 }
 
 export function providerIdOf(args: Pick<Arguments, 'text'>): string | undefined {

@@ -12,7 +12,6 @@ import type { HostOptions, StoredPeer } from '../../../actors/index.ts';
 import { createStreamLogger, createSystemClock } from '../../../runtime/index.ts';
 import { parseArguments } from '../../shell/arguments.ts';
 import type { Invocation } from '../../shell/command.ts';
-import { findingLine } from '../../health/commands/doctor.ts';
 import { confirm } from '../../shell/confirmation.ts';
 import { refused } from '../../shell/failure.ts';
 import type { Arguments } from '../../shell/flags.ts';
@@ -30,6 +29,7 @@ import { ENVIRONMENT_FILE, saveProxyVariables } from './service-environment.ts';
 import { lastingFlags, mergeFlags, STATIC_PODS } from './service-flags.ts';
 import { readUnit } from './systemd.ts';
 import { commandText, unitFlags } from './unit.ts';
+import { findingLine } from '../../health/diagnosis.ts';
 
 const NO_PEER: StoredPeer = { id: undefined, choice: undefined, state: 'new' };
 const STATUS_HINT = '`systemctl status skein` and `journalctl -u skein` show the service.\n';

@@ -1,14 +1,13 @@
 // The requests that `skein install` sends to this machine's own peer, regardless of KUBECONFIG.
 
 import { join } from 'node:path';
-import { parseArguments } from '../../shell/arguments.ts';
 import type { Invocation } from '../../shell/command.ts';
-import { doctorCommand } from '../../health/commands/doctor.ts';
-import { asFailure, EXIT } from '../../shell/failure.ts';
+import { asFailure } from '../../shell/failure.ts';
 import { openSession, type Session } from '../../client/session.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { fillPendingClaims } from '../../storage/pending-claims.ts';
 import type { ApiList } from '../../client/watch.ts';
+import { probeText, requestProbe } from '../../health/doctor-probe.ts';
 
 /** The join token is short-lived, because it is printed unasked and may end up in a log. */
 const TOKEN_TTL_SECONDS = 3_600;
@@ -73,18 +72,14 @@ export async function probeNode(
   invocation: Invocation,
 ): Promise<void> {
   const { terminal } = invocation;
-  const code = await withSession(dataDirectory, terminal, (session) => {
-    const args = parseArguments(doctorCommand, ['--probe', `--node=${node}`]);
-    return doctorCommand.run({
-      ...invocation,
-      command: doctorCommand,
-      args,
-      session: () => Promise.resolve(session),
-    });
-  }).catch((error: unknown) =>
-    terminal.out(`The probe could not run: ${asFailure(error).message}\n`),
+  const probe = await withSession(dataDirectory, terminal, ({ client }) =>
+    requestProbe(client, node, terminal.interrupted),
+  ).catch(
+    (error: unknown) => void terminal.out(`The probe could not run: ${asFailure(error).message}\n`),
   );
-  if (code === EXIT.refused) {
+  if (probe === undefined) return;
+  terminal.out(probeText(probe));
+  if (!probe.status.passed) {
     terminal.out(
       'This machine does not fully work yet. Fix the faults above, then run `skein doctor --probe`.\n',
     );

@@ -4,73 +4,6 @@ import { formatTable } from '../../output/table.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 
-export const DOMAINS_PATH = '/apis/skein.dev/v1/delegateddomains';
-
-interface Machine {
-  readonly zone: string;
-  readonly node: string;
-  readonly problem?: string;
-}
-
-/** An object of kind DelegatedDomain in skein.dev/v1. */
-export interface DelegatedDomain {
-  readonly metadata: { readonly name: string };
-  readonly status: {
-    readonly parentRecords: readonly string[];
-    readonly servers: readonly (Machine & {
-      readonly name: string;
-      readonly addresses: readonly string[];
-    })[];
-    readonly endpoints?: readonly (Machine & {
-      readonly address: string;
-      readonly port: number;
-      readonly answered: boolean;
-    })[];
-    readonly names: readonly {
-      readonly name: string;
-      readonly source: string;
-      readonly addresses?: readonly string[];
-      readonly excluded?: string;
-    }[];
-  };
-}
-
-export function domainText({
-  status: { servers, endpoints = [], names },
-}: DelegatedDomain): string {
-  const table = (head: readonly string[], rows: readonly (readonly string[])[]): string[] =>
-    rows.length === 0 ? [] : [formatTable([head, ...rows])];
-  return [
-    ...table(
-      ['NAME SERVER', 'ZONE', 'NODE', 'ADDRESS', 'STATE'],
-      servers.map(({ name, zone, node, addresses, problem = 'answers' }) => [
-        name,
-        zone,
-        node,
-        addresses.join(', '),
-        problem,
-      ]),
-    ),
-    ...table(
-      ['ENDPOINT', 'PORT', 'ZONE', 'NODE', 'STATE'],
-      endpoints.map(({ address, port, zone, node, answered, problem }) => {
-        const state =
-          problem === undefined
-            ? 'healthy'
-            : `${answered ? 'last resort' : 'excluded'}: ${problem}`;
-        return [address, String(port), zone, node, state];
-      }),
-    ),
-    ...table(
-      ['NAME', 'SOURCE', 'ANSWER'],
-      names.map(({ name, source, addresses = [], excluded }) => {
-        const answer = addresses.join(', ') || 'none of its zones has a public endpoint';
-        return [name, source, excluded === undefined ? answer : `excluded: ${excluded}`];
-      }),
-    ),
-  ].join('\n');
-}
-
 function domainOf({ args }: Invocation, command: string): string {
   const [domain, ...more] = args.positionals;
   if (domain !== undefined && domain !== '' && more.length === 0) return domain;
@@ -95,18 +28,12 @@ export const dnsAddCommand: Command = {
   ],
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
-    const body = {
-      apiVersion: 'skein.dev/v1',
-      kind: 'DelegatedDomain',
+    const domain = {
       metadata: { name: domainOf(invocation, 'dns add') },
       spec: { servers: args.texts('server') },
     };
     const { client } = await session();
-    const { metadata, status } = await client.json<DelegatedDomain>({
-      method: 'POST',
-      path: DOMAINS_PATH,
-      body,
-    });
+    const { metadata, status } = await client.api.delegatedDomains.create(domain);
     const machines = status.servers.map(({ zone, node }) => `${zone}/${node}`);
     terminal.err(
       `${metadata.name} is served by ${machines.join(', ')}. Open port 53 there, for UDP and TCP, and add these records to the parent domain:\n`,
@@ -131,9 +58,9 @@ export const dnsRemoveCommand: Command = {
   asksPeer: true,
   examples: ['skein dns remove apps.example.org'],
   run: async (invocation) => {
-    const path = `${DOMAINS_PATH}/${encodeURIComponent(domainOf(invocation, 'dns remove'))}`;
+    const domain = domainOf(invocation, 'dns remove');
     const { client } = await invocation.session();
-    const { metadata } = await client.json<DelegatedDomain>({ method: 'DELETE', path });
+    const { metadata } = await client.api.delegatedDomains.delete(domain);
     invocation.terminal.out(`${metadata.name} removed\n`);
     invocation.terminal.err(
       'Remove its records from the parent domain: whoever gets these addresses next could answer for it.\n',

@@ -5,17 +5,12 @@ import type { Command } from '../../shell/command.ts';
 import { isForbidden, isNotFound, wrongUsage } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
-import { DOMAINS_PATH, domainText, type DelegatedDomain } from './dns-domains.ts';
+import { domainText } from '../domain-text.ts';
+import type { DnsSettingsObject, DomainObject } from '../../../actors/index.ts';
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
 const NAME = 'dns';
-const PATH = '/apis/skein.dev/v1/dnssettings';
-
 type Entries = Readonly<Record<string, readonly string[]>>;
-
-/** An object of kind DNSSettings in skein.dev/v1. */
-interface DnsSettings {
-  readonly spec: { readonly hosts: Entries; readonly forwards: Entries };
-}
 
 /** Parses each `NAME=VALUE,VALUE`. The values of a repeated name are joined, and `none` stands for no values. */
 function parseEntries(flag: string, texts: readonly string[]): Entries {
@@ -36,8 +31,8 @@ function parseEntries(flag: string, texts: readonly string[]): Entries {
 }
 
 function settingsText(
-  { spec: { hosts, forwards } }: DnsSettings,
-  domains: readonly DelegatedDomain[],
+  { spec: { hosts, forwards } }: DnsSettingsObject,
+  domains: readonly DomainObject[],
 ): string {
   const table = (head: readonly string[], entries: Entries): readonly string[] => {
     const rows = Object.entries(entries).map(([name, values]) => [name, values.join(', ')]);
@@ -52,9 +47,9 @@ function settingsText(
 }
 
 /** Empty for a user who may see only the settings of cluster DNS. */
-async function listDomains(client: Client): Promise<readonly DelegatedDomain[]> {
+async function listDomains(client: Client): Promise<readonly DomainObject[]> {
   try {
-    return (await client.json<{ items: DelegatedDomain[] }>({ path: DOMAINS_PATH })).items;
+    return await client.api.delegatedDomains.list();
   } catch (error) {
     if (isForbidden(error) || isNotFound(error)) return [];
     throw error;
@@ -95,12 +90,12 @@ export const dnsCommand: Command = {
       hosts: parseEntries('host', hosts),
       forwards: parseEntries('forward', forwards),
     };
-    const body = { apiVersion: 'skein.dev/v1', kind: 'DNSSettings', spec };
     const { client } = await session();
     const isListing = hosts.length + forwards.length === 0;
-    const settings = await client.json<DnsSettings>(
-      isListing ? { path: `${PATH}/zone` } : { method: 'POST', path: PATH, body },
-    );
+    const { dnsSettings } = client.api;
+    const settings = isListing
+      ? await dnsSettings.get(ZONE_SETTINGS)
+      : await dnsSettings.create({ spec });
     const isData = format === 'json' || format === 'yaml';
     if (isData) return terminal.out(formatValue(settings, format));
     terminal.out(settingsText(settings, isListing ? await listDomains(client) : []));

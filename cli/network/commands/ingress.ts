@@ -1,21 +1,13 @@
 // `skein ingress`: shows and changes the zone's ingress settings, which have the keys of ingress-nginx's ConfigMap.
 
-import { formatValue, outputFormat } from '../../output/object-output.ts';
+import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import type { Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
+import type { IngressSetting } from '../../../actors/index.ts';
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
 const NAME = 'ingress';
-const PATH = '/apis/skein.dev/v1/ingresssettings';
-
-type Values = Readonly<Record<string, string>>;
-
-/** An object of kind IngressSetting in skein.dev/v1. */
-interface IngressSetting {
-  readonly spec: { readonly config: Values };
-  readonly status: { readonly withoutEffect: Values };
-}
-
 function settingsText({ spec, status }: IngressSetting): string {
   const rows = Object.entries(spec.config).map(([key, value]) => {
     const why = status.withoutEffect[key];
@@ -47,23 +39,21 @@ export const ingressCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const format = outputFormat(args.text('output'), NAME);
     const [verb, ...words] = args.positionals;
-    const [, namespace, name] = /^([a-z\d-]+)\/([a-z\d.-]+)$/.exec(words.join(' ')) ?? [];
+    const [, namespace = '', name = ''] = /^([a-z\d-]+)\/([a-z\d.-]+)$/.exec(words.join(' ')) ?? [];
     const isChange = (verb === 'set' || verb === 'unset') && words.length > 0;
-    if (verb !== undefined && !isChange && (verb !== 'import' || name === undefined)) {
+    if (verb !== undefined && !isChange && (verb !== 'import' || name === '')) {
       throw wrongUsage('Use set KEY=VALUE, unset KEY, or import NAMESPACE/CONFIGMAP.', NAME);
     }
-    const changes = words.map((word) => (verb === 'set' ? parseAssignment(word) : [word, null]));
-    const { client } = await session();
-    const source = { path: `/api/v1/namespaces/${namespace}/configmaps/${name}` };
-    const config: unknown =
-      verb === 'import'
-        ? ((await client.json<{ readonly data?: Values }>(source)).data ?? {})
-        : Object.fromEntries(changes);
-    const body = { apiVersion: 'skein.dev/v1', kind: 'IngressSetting', spec: { config } };
-    const settings = await client.json<IngressSetting>(
-      verb === undefined ? { path: `${PATH}/zone` } : { method: 'POST', path: PATH, body },
+    const changes = words.map((word) =>
+      verb === 'set' ? parseAssignment(word) : ([word, null] as const),
     );
-    if (format === 'json' || format === 'yaml') return terminal.out(formatValue(settings, format));
-    terminal.out(settingsText(settings));
+    const { api } = (await session()).client;
+    const source = verb === 'import' ? await api.configMaps(namespace).get(name) : undefined;
+    const config = source === undefined ? Object.fromEntries(changes) : (source.data ?? {});
+    const settings =
+      verb === undefined
+        ? await api.ingressSettings.get(ZONE_SETTINGS)
+        : await api.ingressSettings.create({ spec: { config } });
+    terminal.out(formatResult(settings, format, settingsText));
   },
 };

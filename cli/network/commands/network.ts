@@ -2,35 +2,15 @@
 
 import type { Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { formatValue, outputFormat } from '../../output/object-output.ts';
+import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
+import type { Api } from '../../client/api/api.ts';
+import { type Fields, ZONE_SETTINGS } from '../../client/api/collection.ts';
 
 const SHOW = 'network';
 const SET = 'network set';
-const PATH = '/apis/skein.dev/v1/networks';
 
-/** An object of kind Network in skein.dev/v1. */
-interface Network {
-  readonly spec: {
-    readonly services: readonly string[];
-    readonly pods: readonly string[];
-    readonly trustsLan: boolean;
-    readonly podPort: number;
-    readonly pool: readonly string[];
-    readonly loadBalancers: 'skein' | 'others';
-  };
-  readonly status: {
-    readonly api: string;
-    readonly dns: string;
-    readonly nodes: readonly { readonly name: string; readonly ranges: readonly string[] }[];
-    readonly freeNodeRanges: number;
-    /** Whether the zone adds a pod range when it needs one. Older peers do not report it. */
-    readonly willGrow?: boolean;
-    /** Addresses in the load balancer pool that routers and machines already use. Older peers do not report them. */
-    readonly notGiven?: readonly string[];
-    readonly balanced: readonly { readonly address: string; readonly service: string }[];
-  };
-}
+type Network = Awaited<ReturnType<Api['networks']['get']>>;
 
 function balancersText({ spec: { loadBalancers, pool }, status }: Network): string {
   if (loadBalancers === 'others') return 'left to an external controller';
@@ -77,9 +57,7 @@ export const networkCommand: Command = {
     const format = outputFormat(args.text('output'), SHOW);
     if (args.positionals.length > 0) throw wrongUsage('This command takes no arguments.', SHOW);
     const { client } = await session();
-    const found = await client.json<Network>({ path: `${PATH}/zone` });
-    const isData = format === 'json' || format === 'yaml';
-    terminal.out(isData ? formatValue(found, format) : networkText(found));
+    terminal.out(formatResult(await client.api.networks.get(ZONE_SETTINGS), format, networkText));
   },
 };
 
@@ -142,9 +120,7 @@ export const networkSetCommand: Command = {
       throw wrongUsage('Specify the change with a flag.', SET);
     }
     const { client } = await session();
-    const body = { apiVersion: 'skein.dev/v1', kind: 'Network', spec: given };
-    const found = await client.json<Network>({ method: 'POST', path: PATH, body });
-    const isData = format === 'json' || format === 'yaml';
-    terminal.out(isData ? formatValue(found, format) : networkText(found));
+    const found = await client.api.networks.create({ spec: given } as Fields<Network>);
+    terminal.out(formatResult(found, format, networkText));
   },
 };

@@ -9,9 +9,10 @@ import type { Client } from '../../client/client.ts';
 import { zoneOf } from '../../client/zones/zone-choice.ts';
 import { isConflict, isForbidden, isNotFound, refused } from '../../shell/failure.ts';
 import { pathOf, type Resource, type Resources } from '../../client/resources.ts';
-import { withQuery, type ApiObject } from '../../client/watch.ts';
+import type { ApiObject } from '../../client/watch.ts';
 import type { Manifest } from './manifests.ts';
 import { LAST_APPLIED, MANAGER, takeOver } from './takeover.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 const TRIES_LIMIT = 5;
 

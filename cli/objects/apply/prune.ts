@@ -3,9 +3,10 @@
 import type { Client } from '../../client/client.ts';
 import { refused } from '../../shell/failure.ts';
 import { pathOf, type Resource, type Resources } from '../../client/resources.ts';
-import { withQuery, type ApiList } from '../../client/watch.ts';
+import type { ApiList } from '../../client/watch.ts';
 import type { Placed } from './apply-manifest.ts';
 import { LAST_APPLIED } from './takeover.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 /** The kinds that are pruned by default, the same as in kubectl, as GROUP/VERSION/KIND. */
 const DEFAULT_KINDS = [

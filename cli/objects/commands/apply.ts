@@ -10,7 +10,7 @@ import { eachOf, namespaceFlag, selectorFlag } from '../../shell/command.ts';
 import type { Arguments, FlagDefinitions } from '../../shell/flags.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { fullName, pathOf } from '../../client/resources.ts';
-import { withQuery } from '../../client/watch.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 /** The flags of commands that read manifests. */
 export const fileFlags: FlagDefinitions = {

@@ -7,16 +7,11 @@ import { delay } from '../../client/command-ports.ts';
 import type { Client } from '../../client/client.ts';
 import { asFailure, isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
 import { fullName, pathOf, targetsOf, type Resource } from '../../client/resources.ts';
-import {
-  deletionObstacle,
-  waitUntil,
-  withQuery,
-  type ApiList,
-  type ApiObject,
-} from '../../client/watch.ts';
+import { deletionObstacle, waitUntil, type ApiList, type ApiObject } from '../../client/watch.ts';
 import { findOriginal } from '../../client/zones/original-object.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { fileFlags } from './apply.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 /** The time limit without --timeout, longer than common grace periods. */
 const WAIT_LIMIT_SECONDS = 3_600;

@@ -1,16 +1,17 @@
 // `skein describe KIND NAME`: the details of objects, with their events.
 
-import type { Client } from '../../client/client.ts';
+import { type Client, withApi } from '../../client/client.ts';
 import { namespaceFlag, selectorFlag, type Command } from '../../shell/command.ts';
 import { describeObject } from '../describe/describe-object.ts';
 import { refused } from '../../shell/failure.ts';
 import { pathOf, targetsOf } from '../../client/resources.ts';
-import { withQuery, type ApiList, type ApiObject } from '../../client/watch.ts';
+import type { ApiList, ApiObject } from '../../client/watch.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 /** A cluster-scoped object has nothing in the spread namespaces of other zones. */
 const withoutSpread = (client: Client): Client =>
   client.peer().zones === 'spread'
-    ? { ...client, json: (request) => client.json({ ...request, isOfOwnZone: true }) }
+    ? withApi({ ...client, json: (request) => client.json({ ...request, isOfOwnZone: true }) })
     : client;
 
 /** The most objects that are described at once, since each needs several requests. */

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { applyManifest, placeManifests, type Placed } from '../apply/apply-manifest.ts';
 import { readManifests } from '../apply/manifests.ts';
-import type { Client } from '../../client/client.ts';
+import { type Client, withApi } from '../../client/client.ts';
 import { namespaceFlag, type Command } from '../../shell/command.ts';
 import { asFailure, CommandFailure, EXIT, refused } from '../../shell/failure.ts';
 import { documentOf, formatValue } from '../../output/object-output.ts';
@@ -28,7 +28,7 @@ interface Versions {
 async function versionsOf(client: Client, placed: Placed): Promise<Versions> {
   let live: ApiObject | undefined;
   let applied: ApiObject | undefined;
-  const listening: Client = {
+  const listening = withApi({
     ...client,
     json: async <T>(request: Parameters<Client['json']>[0]): Promise<T> => {
       const response = await client.json<T>(request);
@@ -36,7 +36,7 @@ async function versionsOf(client: Client, placed: Placed): Promise<Versions> {
       else applied = response as ApiObject;
       return response;
     },
-  };
+  });
   await applyManifest(listening, placed, { isDryRun: true, acceptsEnding: true });
   return { live, applied: applied ?? live };
 }

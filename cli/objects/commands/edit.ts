@@ -18,8 +18,9 @@ import { askedByName, objectsOf, type Asked } from '../object-selection.ts';
 import { formatObjects } from '../../output/object-output.ts';
 import { fullName, pathOf } from '../../client/resources.ts';
 import type { Terminal } from '../../shell/terminal.ts';
-import { withQuery, type ApiObject } from '../../client/watch.ts';
+import type { ApiObject } from '../../client/watch.ts';
 import { fileFlags } from './apply.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 const NAME = 'edit';
 

@@ -12,8 +12,9 @@ import { createTablePrinter, TABLE_TYPE, withZone } from '../../output/server-ta
 import { sortingBy, type Sorting } from '../../output/sorting.ts';
 import { fullName, pathOf, type Resource } from '../../client/resources.ts';
 import { ALL_ZONES, inZone, withZoneRemedy } from '../../client/zones/zone-choice.ts';
-import { watchFrom, withQuery, type ApiList, type ApiObject } from '../../client/watch.ts';
+import { watchFrom, type ApiList, type ApiObject } from '../../client/watch.ts';
 import { fileFlags } from './apply.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 /** The requested objects and the output format. */
 interface GetRequest {
@@ -229,6 +230,7 @@ export const getCommand: Command = {
     'no-headers': { help: 'omit the header line' },
   },
   asksPeer: true,
+  endsWhenUnread: true,
   examples: [
     'skein get pods -o wide',
     'skein get deploy,svc -A',

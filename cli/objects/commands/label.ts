@@ -10,7 +10,8 @@ import {
   type Resources,
 } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
-import { withQuery, type ApiList, type ApiObject } from '../../client/watch.ts';
+import type { ApiList, ApiObject } from '../../client/watch.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 type Field = 'labels' | 'annotations';
 

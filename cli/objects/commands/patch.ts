@@ -8,8 +8,9 @@ import { refused, wrongUsage } from '../../shell/failure.ts';
 import { askedByName, objectsOf } from '../object-selection.ts';
 import { pathOf } from '../../client/resources.ts';
 import { structureOf } from '../../shell/structure-text.ts';
-import { withQuery, type ApiObject } from '../../client/watch.ts';
+import type { ApiObject } from '../../client/watch.ts';
 import { fileFlags } from './apply.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 const NAME = 'patch';
 

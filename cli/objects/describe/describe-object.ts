@@ -3,13 +3,14 @@
 import type { Client } from '../../client/client.ts';
 import { formatValue } from '../../output/object-output.ts';
 import { pathOf, type Resource, type Resources } from '../../client/resources.ts';
-import { withQuery, type ApiList, type ApiObject } from '../../client/watch.ts';
+import type { ApiList, ApiObject } from '../../client/watch.ts';
 import { nodeDescription } from './node-description.ts';
 import type { Description, Line } from '../../output/outline.ts';
 import { ageText, formatOutline, formatSection, mapText, orNone } from '../../output/outline.ts';
 import { podDescription } from './pod-description.ts';
 import { serviceDescription } from './service-description.ts';
 import { workloadDescription } from './workload-description.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 interface EventObject extends ApiObject {
   readonly type?: string;

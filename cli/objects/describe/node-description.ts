@@ -3,7 +3,7 @@
 import type { Client } from '../../client/client.ts';
 import { pathOf, type Resources } from '../../client/resources.ts';
 import { zoneOf } from '../../client/zones/zone-choice.ts';
-import { withQuery, type ApiList, type ApiObject } from '../../client/watch.ts';
+import type { ApiList, ApiObject } from '../../client/watch.ts';
 import { conditionsText } from './conditions.ts';
 import {
   formatSection,
@@ -12,6 +12,7 @@ import {
   type Description,
   type Line,
 } from '../../output/outline.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 interface Taint {
   readonly key: string;

@@ -2,8 +2,9 @@
 
 import type { Client } from '../../client/client.ts';
 import { pathOf, type Resources } from '../../client/resources.ts';
-import { withQuery, type ApiList, type ApiObject } from '../../client/watch.ts';
+import type { ApiList, ApiObject } from '../../client/watch.ts';
 import { mapText, orNone, type Description, type Line } from '../../output/outline.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 interface ServicePort {
   readonly name?: string;

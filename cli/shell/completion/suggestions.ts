@@ -7,8 +7,9 @@ import { chooseKubeconfig, readKubeconfig } from '../../client/kubeconfig/kubeco
 import { pathOf, type Resource } from '../../client/resources.ts';
 import { openSession, type Session } from '../../client/session.ts';
 import type { Terminal } from '../terminal.ts';
-import { withQuery, type ApiList } from '../../client/watch.ts';
+import type { ApiList } from '../../client/watch.ts';
 import { readTyped, type TypedLine } from './typed-line.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 /** Stands for file names, which the shell completes itself. */
 export const FILES = ':files';

@@ -9,7 +9,8 @@ import { momentOf } from '../logs/requested-logs.ts';
 import { zoneOf } from '../../client/zones/zone-choice.ts';
 import { pastEvents } from '../logs/past-events.ts';
 import { pathOf, targetsOf, type Resource } from '../../client/resources.ts';
-import { watchFrom, withQuery, type ApiList, type ApiObject } from '../../client/watch.ts';
+import { watchFrom, type ApiList, type ApiObject } from '../../client/watch.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 const NAME = 'events';
 const TYPES = ['Normal', 'Warning'];
@@ -144,6 +145,7 @@ export const eventsCommand: Command = {
     'no-headers': { help: 'omit the header line' },
   },
   asksPeer: true,
+  endsWhenUnread: true,
   examples: ['skein events --for deploy/hello --since 24h', 'skein events -A --types Warning -w'],
   run: async (invocation) => {
     const { args, terminal, session } = invocation;

@@ -19,8 +19,9 @@ import { isTerminal, shownStream } from '../../output/shown-text.ts';
 import { findPods } from '../../objects/pod-choice.ts';
 import { pathOf, type Resources } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
-import { withQuery, type ApiObject } from '../../client/watch.ts';
+import type { ApiObject } from '../../client/watch.ts';
 import { parseSeconds } from '../../shell/durations.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 function sinceSeconds({ args }: Invocation): number | undefined {
   const since = args.text('since');
@@ -177,6 +178,7 @@ export const logsCommand: Command = {
     ...namespaceFlag,
   },
   asksPeer: true,
+  endsWhenUnread: true,
   examples: [
     'skein logs web-0 -f',
     'skein logs deploy/hello --since 2h',

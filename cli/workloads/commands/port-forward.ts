@@ -6,7 +6,8 @@ import { refused, wrongUsage } from '../../shell/failure.ts';
 import { findPods } from '../../objects/pod-choice.ts';
 import { joinPort } from '../../client/streams/port-socket.ts';
 import { pathOf } from '../../client/resources.ts';
-import { withQuery, type ApiObject } from '../../client/watch.ts';
+import type { ApiObject } from '../../client/watch.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 const NAME = 'port-forward';
 const LARGEST_PORT = 65_535;

@@ -7,7 +7,7 @@ import { refused, wrongUsage } from '../../shell/failure.ts';
 import { seriesRows, type FoundSeries, type Span } from '../metrics/found-series.ts';
 import { unitOfQuery } from '../metrics/query-unit.ts';
 import { formatTable } from '../../output/table.ts';
-import { withQuery } from '../../client/watch.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 const NAME = 'query';
 const API = '/prometheus/api/v1';

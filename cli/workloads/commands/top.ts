@@ -6,7 +6,8 @@ import { amountOf } from '../../output/amounts.ts';
 import { formatTable } from '../../output/table.ts';
 import { zoneOf } from '../../client/zones/zone-choice.ts';
 import { pathOf } from '../../client/resources.ts';
-import { withQuery, type ApiList, type ApiObject } from '../../client/watch.ts';
+import type { ApiList, ApiObject } from '../../client/watch.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 const NAME = 'top';
 const METRICS = '/apis/metrics.k8s.io/v1beta1';

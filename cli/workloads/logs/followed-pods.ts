@@ -5,7 +5,8 @@
 import type { Client } from '../../client/client.ts';
 import { asFailure, isForbidden, refused } from '../../shell/failure.ts';
 import { pathOf, type Resource } from '../../client/resources.ts';
-import { watchFrom, withQuery, type ApiList, type ApiObject } from '../../client/watch.ts';
+import { watchFrom, type ApiList, type ApiObject } from '../../client/watch.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 /** The most logs that are followed at once, since each log needs its own request. */
 const LOGS_LIMIT = 100;

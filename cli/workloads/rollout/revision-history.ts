@@ -3,9 +3,10 @@
 import type { Client } from '../../client/client.ts';
 import { podSelectorOf } from '../../objects/pod-choice.ts';
 import { pathOf, type Resources } from '../../client/resources.ts';
-import { withQuery, type ApiList, type ApiObject } from '../../client/watch.ts';
+import type { ApiList, ApiObject } from '../../client/watch.ts';
 import { readRevisions, type Revision } from './revision.ts';
 import type { RolledKind } from './rollout-progress.ts';
+import { withQuery } from '../../client/api/collection.ts';
 
 /** The revisions of a workload, the oldest first. */
 export async function revisionsOf(

@@ -19,11 +19,7 @@ export const zonesAcceptCommand: Command = {
       );
     }
     const { client } = await session();
-    await client.json({
-      method: 'POST',
-      path: '/apis/skein.dev/v1/acceptances',
-      body: { apiVersion: 'skein.dev/v1', kind: 'Acceptance', metadata: { name } },
-    });
+    await client.api.acceptances.create({ metadata: { name } });
     terminal.out(
       `${name}: this zone accepts the state of the home zone; mirrored objects that no longer exist there are deleted\n`,
     );

@@ -3,7 +3,7 @@
 import type { Client } from '../../client/client.ts';
 import { knownZones } from '../../client/zones/zone-choice.ts';
 import type { Command } from '../../shell/command.ts';
-import { isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
+import { refused, wrongUsage } from '../../shell/failure.ts';
 
 const NAME = 'zones allow';
 const GROUP = 'rbac.authorization.k8s.io';
@@ -26,32 +26,16 @@ const READER_RULES = [
   { nonResourceURLs: ['/metrics'], verbs: ['get'] },
 ];
 
-const pathOf = (kind: string, name: string): string =>
-  `/apis/${GROUP}/v1/${kind.toLowerCase()}s/${encodeURIComponent(name)}`;
-
-const apply = (client: Client, kind: string, name: string, fields: object): Promise<unknown> =>
-  client.json({
-    method: 'PATCH',
-    path: `${pathOf(kind, name)}?fieldManager=skein&force=true`,
-    contentType: 'application/apply-patch+yaml',
-    body: { apiVersion: `${GROUP}/v1`, kind, metadata: { name }, ...fields },
-  });
-
 /** Leaves the zone's administrators with exactly these of the roles that this command manages. */
 async function bind(client: Client, zone: string, roles: readonly string[]): Promise<void> {
   for (const role of ROLES) {
-    const kind = 'ClusterRoleBinding';
     const name = `skein:zone:${zone}:${role.replace('skein:', '')}`;
     if (roles.includes(role)) {
-      await apply(client, kind, name, {
+      await client.api.clusterRoleBindings.apply(name, {
         roleRef: { apiGroup: GROUP, kind: 'ClusterRole', name: role },
         subjects: [{ apiGroup: GROUP, kind: 'Group', name: `zone:${zone}:system:masters` }],
       });
-    } else {
-      await client.json({ method: 'DELETE', path: pathOf(kind, name) }).catch((error: unknown) => {
-        if (!isNotFound(error)) throw error;
-      });
-    }
+    } else await client.api.clusterRoleBindings.deleteIfPresent(name);
   }
 }
 
@@ -88,7 +72,8 @@ export const zonesAllowCommand: Command = {
       : isAdmin
         ? [['cluster-admin'], 'may do everything in this zone']
         : [['view', READER], 'may read this zone, including logs but not Secrets'];
-    if (roles.includes(READER)) await apply(client, 'ClusterRole', READER, { rules: READER_RULES });
+    if (roles.includes(READER))
+      await client.api.clusterRoles.apply(READER, { rules: READER_RULES });
     for (const zone of args.positionals) {
       await bind(client, zone, roles);
       terminal.out(`The administrators of zone ${zone} ${outcome}.\n`);

@@ -1,26 +1,8 @@
 // `skein zones remove` removes a lost zone; `skein zones recover` continues without the votes of lost zones.
 
-import type { Client } from '../../client/client.ts';
 import { handOverImages, leaveDataFlag } from '../../images/image-handover.ts';
 import type { Command } from '../../shell/command.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
-
-/** An object of kind ZoneChange in skein.dev/v1. */
-interface ZoneChange {
-  readonly status: { readonly voters: readonly string[]; readonly zones: readonly string[] };
-}
-
-export async function changeZones(
-  client: Client,
-  spec: { readonly remove: string } | { readonly recover: true },
-): Promise<ZoneChange['status']> {
-  const { status } = await client.json<ZoneChange>({
-    method: 'POST',
-    path: '/apis/skein.dev/v1/zonechanges',
-    body: { apiVersion: 'skein.dev/v1', kind: 'ZoneChange', spec },
-  });
-  return status;
-}
 
 export const zonesRemoveCommand: Command = {
   name: 'zones remove',
@@ -35,8 +17,9 @@ export const zonesRemoveCommand: Command = {
     if (zone === undefined || more.length > 0) {
       throw wrongUsage('Specify one zone: `skein zones` lists them.', 'zones remove');
     }
-    await handOverImages(invocation, { zone }, args.isSet('leave-data') === true);
-    const { zones } = await changeZones((await invocation.session()).client, { remove: zone });
+    const { client } = await invocation.session();
+    await handOverImages({ client, terminal }, { zone }, args.isSet('leave-data') === true);
+    const { zones } = (await client.api.zoneChanges.create({ spec: { remove: zone } })).status;
     terminal.out(`${zone} removed, zones now: ${zones.join(', ')}\n`);
     terminal.err(
       'If the zone returns, its pods keep running, and it needs a new token to rejoin.\n',
@@ -60,9 +43,9 @@ export const zonesRecoverCommand: Command = {
         'If most voting zones are permanently lost, confirm with --yes.';
       throw wrongUsage(sentence, 'zones recover');
     }
-    const { voters, zones } = await changeZones((await invocation.session()).client, {
-      recover: true,
-    });
+    const { client } = await invocation.session();
+    const { voters, zones } = (await client.api.zoneChanges.create({ spec: { recover: true } }))
+      .status;
     const lost = zones.filter((zone) => !voters.includes(zone));
     terminal.out(`${voters.join()} is now the only voting zone\n`);
     if (lost.length > 0) {

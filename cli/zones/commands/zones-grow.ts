@@ -1,14 +1,19 @@
 // `skein zones grow`: declares which machines an autoscaler adds to the zone, or shows that.
 
-import { quantityMillis, quantityUnits, type Growth } from '../../../actors/index.ts';
-import { priceOf } from '../../machines/host/host-flags.ts';
+import {
+  quantityMillis,
+  quantityUnits,
+  type Growth,
+  type GrowthSettings,
+} from '../../../actors/index.ts';
 import type { Command } from '../../shell/command.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import type { Arguments } from '../../shell/flags.ts';
+import { priceOf } from '../../shell/joining-flags.ts';
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
 const NAME = 'zones grow';
-const PATH = '/apis/skein.dev/v1/growthsettings';
 const DEFAULT_WAIT_SECONDS = 600;
 const OFF: Growth = {
   machines: 0,
@@ -17,11 +22,6 @@ const OFF: Growth = {
   memoryBytes: 0,
   waitSeconds: DEFAULT_WAIT_SECONDS,
 };
-
-interface GrowthSettings {
-  readonly spec: Partial<Growth>;
-  readonly status: { readonly machines: number };
-}
 
 /** Catches a wrong unit, such as 512m for memory. */
 const within = (value: number | undefined, least: number, most: number): number | undefined =>
@@ -83,14 +83,11 @@ export const zonesGrowCommand: Command = {
   run: async ({ args, terminal, session }) => {
     if (args.positionals.length > 0) throw wrongUsage('Name the zone with --zone.', NAME);
     const { client } = await session();
-    const before = await client.json<GrowthSettings>({ path: `${PATH}/zone` });
+    const before = await client.api.growthSettings.get(ZONE_SETTINGS);
     if (Object.keys(zonesGrowCommand.flags).every((flag) => args.text(flag) === undefined))
       return terminal.out(growthText(before));
-    const body = {
-      apiVersion: 'skein.dev/v1',
-      kind: 'GrowthSettings',
-      spec: changed(before.spec, args),
-    };
-    terminal.out(growthText(await client.json({ method: 'POST', path: PATH, body })));
+    terminal.out(
+      growthText(await client.api.growthSettings.create({ spec: changed(before.spec, args) })),
+    );
   },
 };

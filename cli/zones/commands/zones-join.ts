@@ -1,8 +1,8 @@
 // `skein zones join`: federates a running cluster with the zone of another peer.
 
 import type { Command } from '../../shell/command.ts';
-import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
-import { readToken } from '../../machines/host/host-flags.ts';
+import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { readToken } from '../../shell/joining-flags.ts';
 
 export const zonesJoinCommand: Command = {
   name: 'zones join',
@@ -34,16 +34,7 @@ export const zonesJoinCommand: Command = {
     }
     const name = args.text('as');
     const { client } = await session();
-    const { status } = await client.json<{ readonly status?: { readonly zones?: string[] } }>({
-      method: 'POST',
-      path: '/apis/skein.dev/v1/zoneties',
-      body: {
-        apiVersion: 'skein.dev/v1',
-        kind: 'ZoneTie',
-        spec: { address, token, ...(name !== undefined && { name }) },
-      },
-    });
-    if (status?.zones === undefined) throw refused(`${client.peer().server} returned no zones.`);
+    const { status } = await client.api.zoneTies.create({ spec: { address, token, name } });
     terminal.out(`federated with ${status.zones.join(', ')}\n`);
     return EXIT.done;
   },

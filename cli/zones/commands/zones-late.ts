@@ -5,22 +5,8 @@ import type { Command } from '../../shell/command.ts';
 import { ageText } from '../../output/outline.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
 import { formatTable } from '../../output/table.ts';
-
-interface Written {
-  readonly metadata?: Readonly<Record<string, unknown>>;
-  readonly status?: unknown;
-}
-
-interface UnreplicatedWrite {
-  readonly spec: {
-    readonly kind: string;
-    readonly namespace: string;
-    readonly name: string;
-    readonly before?: Written;
-    readonly after?: Written;
-  };
-  readonly status: { readonly home: string; readonly foundAt: string; readonly why?: string };
-}
+import type { ApiObject } from '../../client/watch.ts';
+import type { UnreplicatedWrite } from '../../../actors/index.ts';
 
 const whatOf = ({ spec: { before, after } }: UnreplicatedWrite): string => {
   if (after === undefined) return 'deleted';
@@ -30,7 +16,7 @@ const whatOf = ({ spec: { before, after } }: UnreplicatedWrite): string => {
 /** The object as a manifest that can be applied over its current state. */
 function manifestOf({ spec: { after } }: UnreplicatedWrite): readonly unknown[] {
   if (after === undefined) return [];
-  const { status: _status, metadata = {}, ...rest } = after;
+  const { status: _status, metadata = {}, ...rest } = after as ApiObject;
   const { name, namespace, labels, annotations } = metadata;
   const named = { name, namespace, labels, annotations };
   const present = Object.entries(named).filter(([, value]) => value !== undefined);
@@ -50,8 +36,7 @@ export const zonesLateCommand: Command = {
       throw wrongUsage('This command takes no arguments, and supports only -o yaml.', 'zones late');
     }
     const { client } = await session();
-    const path = '/apis/skein.dev/v1/lateedits';
-    const { items } = await client.json<{ readonly items: readonly UnreplicatedWrite[] }>({ path });
+    const items = await client.api.lateEdits.list();
     if (output === 'yaml') {
       const manifests = items.flatMap(manifestOf);
       terminal.out(writeYaml({ apiVersion: 'v1', kind: 'List', items: manifests }));

@@ -2,7 +2,6 @@
 
 import type { Command } from '../../shell/command.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
-import { EVACUATIONS } from './evacuate.ts';
 
 export const zonesOpenCommand: Command = {
   name: 'zones open',
@@ -15,7 +14,7 @@ export const zonesOpenCommand: Command = {
     const [zone, ...more] = args.positionals;
     if (zone === undefined || more.length > 0) throw wrongUsage('Specify one zone.', 'zones open');
     const { client } = await session();
-    await client.json({ method: 'DELETE', path: `${EVACUATIONS}/${encodeURIComponent(zone)}` });
+    await client.api.evacuations.delete(zone);
     terminal.out(
       `${zone} is open: replicas move back, and stop in the other zones once they are ready in ${zone}.\n`,
     );

@@ -3,43 +3,13 @@
 import type { Command } from '../../shell/command.ts';
 import { ageText } from '../../output/outline.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
-import { formatObjects, outputFormat } from '../../output/object-output.ts';
+import { outputFormat, formatSkeinObjects } from '../../output/object-output.ts';
 import { cellText, formatTable } from '../../output/table.ts';
-import type { Resource } from '../../client/resources.ts';
-import type { ApiObject } from '../../client/watch.ts';
-
-export interface ZoneObject extends ApiObject {
-  readonly status?: {
-    readonly state?: string;
-    readonly silentSince?: string;
-    readonly peers?: string;
-    readonly freeCpuMillis?: number;
-    readonly price?: string;
-    readonly spending?: number;
-    readonly writable?: boolean;
-    readonly votes?: boolean;
-    readonly homeOf?: readonly string[];
-    readonly roundTripMs?: number;
-    /** The zone that responds is no longer a member of the federation. */
-    readonly ownZoneRemoved?: boolean;
-  };
-}
-
-const resource: Resource = {
-  group: 'skein.dev',
-  version: 'v1',
-  plural: 'zones',
-  singular: 'zone',
-  kind: 'Zone',
-  shortNames: [],
-  categories: [],
-  namespaced: false,
-  verbs: ['get', 'list'],
-};
+import type { ZoneObject } from '../../../actors/index.ts';
 
 const HEADER = 'ZONE STATE PEERS FREE-CPU PRICE VOTE HOME-OF ROUND-TRIP'.split(' ');
 
-function stateText({ status = {} }: ZoneObject, nowMs: number): string | undefined {
+function stateText({ status }: ZoneObject, nowMs: number): string | undefined {
   if (status.silentSince !== undefined) return `silent ${ageText(status.silentSince, nowMs)}`;
   return status.writable === false ? `${status.state}, no quorum` : status.state;
 }
@@ -48,44 +18,42 @@ const cpuText = (millis: number | undefined): string | undefined =>
   millis === undefined ? undefined : String(Number((millis / 1_000).toPrecision(2)));
 
 const row = (zone: ZoneObject, nowMs: number): readonly string[] => {
-  const { status = {}, spec = {}, metadata } = zone;
+  const { status, spec, metadata } = zone;
   return [
-    metadata?.name,
+    metadata.name,
     stateText(zone, nowMs),
     status.peers,
     cpuText(status.freeCpuMillis),
     status.price ?? '-',
-    spec['witness'] === true ? 'witness' : status.votes === true ? 'yes' : '-',
+    spec.witness === true ? 'witness' : status.votes === true ? 'yes' : '-',
     status.homeOf?.join(',') || '-',
     status.roundTripMs === undefined ? '-' : `${status.roundTripMs} ms`,
   ].map(cellText);
 };
 
 export function zonesTable(zones: readonly ZoneObject[], nowMs = Date.now()): string {
-  const spends = zones.some(({ status }) => status?.spending !== undefined);
+  const spends = zones.some(({ status }) => status.spending !== undefined);
   const rows = zones.map((zone) => [
     ...row(zone, nowMs),
-    ...(spends ? [String(zone.status?.spending ?? '-')] : []),
+    ...(spends ? [String(zone.status.spending ?? '-')] : []),
   ]);
   return formatTable([[...HEADER, ...(spends ? ['SPENDING/H'] : [])], ...rows]);
 }
 
 /** Advice on how the zones can reach the next level of fault tolerance. */
 export function zonesAdvice(zones: readonly ZoneObject[]): string {
-  const voters = zones.filter(({ status }) => status?.votes === true).length;
-  if (zones.some(({ status }) => status?.ownZoneRemoved === true)) {
+  const voters = zones.filter(({ status }) => status.votes === true).length;
+  if (zones.some(({ status }) => status.ownZoneRemoved === true)) {
     return 'The other zones no longer accept this zone: it was removed from the federation, or they were reinstalled. skein doctor says how to join again or continue alone.\n';
   }
   if (zones.length === 1) {
     return 'One zone. To federate another: run skein machines add --zone NAME USER@HOST; or skein token create --new-zone NAME here, then skein join ADDRESS --token TOKEN there\n';
   }
   const lost = zones.find(
-    ({ spec, status }) =>
-      status?.state === 'silent' &&
-      (spec?.['addresses'] as readonly string[] | undefined)?.length === 0,
+    ({ spec, status }) => status.state === 'silent' && spec.addresses.length === 0,
   );
   if (lost !== undefined) {
-    return `No address of zone ${lost.metadata?.name} is known. If it is running, create a new token with skein token create --new-zone NAME, and in the zone that joined run skein zones join ADDRESS --token TOKEN\n`;
+    return `No address of zone ${lost.metadata.name} is known. If it is running, create a new token with skein token create --new-zone NAME, and in the zone that joined run skein zones join ADDRESS --token TOKEN\n`;
   }
   if (zones.length === 2) {
     return 'Two zones: if one is lost, the other takes over its spread replicas. For home zones to fail over too, add a witness: skein token create --new-zone NAME --witness\n';
@@ -108,11 +76,9 @@ export const zonesCommand: Command = {
     }
     const format = outputFormat(args.text('output'), 'zones');
     const { client } = await session();
-    const path = '/apis/skein.dev/v1/zones';
-    const { items } = await client.json<{ readonly items: readonly ZoneObject[] }>({ path });
+    const items = await client.api.zones.list();
     if (format !== 'table' && format !== 'wide') {
-      const objects = items.map((object) => ({ resource, object }));
-      terminal.out(formatObjects(objects, format, false));
+      terminal.out(formatSkeinObjects('zone', items, format));
       return EXIT.done;
     }
     terminal.out(zonesTable(items, client.clock.wallMs()));

@@ -3,7 +3,6 @@
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
-import { STATUS_PATH } from '../../../cli/health/commands/status.ts';
 import type { ApiServer } from '../api/api-server.ts';
 import { makeNamespace } from '../api/loads.ts';
 import { median } from '../consensus/contender.ts';
@@ -54,7 +53,8 @@ async function fill(peer: ApiServer, size: number, port: number): Promise<void> 
 /** The address of each Service at the peer. */
 async function frontsOf(peer: ApiServer): Promise<ReadonlyMap<string, string>> {
   let text = '';
-  for await (const piece of await peer.open('GET', STATUS_PATH)) text += String(piece);
+  for await (const piece of await peer.open('GET', '/apis/skein.dev/v1/peerstatuses/self'))
+    text += String(piece);
   const { status } = JSON.parse(text) as {
     status: { fronts: { service: string; address: string }[] };
   };

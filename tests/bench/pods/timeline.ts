@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { watchOnce, withQuery, type ApiList, type ApiObject } from '../../../cli/client/watch.ts';
+import { watchOnce, type ApiList, type ApiObject } from '../../../cli/client/watch.ts';
 import { clientsOf } from '../../clients/clients.ts';
 import { besideMachine } from '../../containerd/machine-network.ts';
 import { PODS_PATH, run } from '../../e2e/cluster.ts';
@@ -11,6 +11,7 @@ import { HANG_MS } from '../../timeouts.ts';
 import { quantile } from '../consensus/contender.ts';
 import { timeBarePods } from './bare-client.ts';
 import { deploymentOf, DEPLOYMENTS, isRunning, removePods } from './measured-zone.ts';
+import { withQuery } from '../../../cli/client/api/collection.ts';
 
 const PEER = 'peer-1';
 

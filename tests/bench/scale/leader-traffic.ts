@@ -2,8 +2,8 @@
 
 import { execFileSync } from 'node:child_process';
 import { json } from 'node:stream/consumers';
-import { STATUS_PATH, type PeerStatus } from '../../../cli/health/commands/status.ts';
 import type { ScaleZone } from './scale-zone.ts';
+import type { PeerStatus } from '../../../actors/index.ts';
 
 const [WRITES, WRITE_BYTES] = [300, 2_000];
 
@@ -19,7 +19,9 @@ export async function measureLeaderTraffic({
   api,
   full,
 }: ScaleZone): Promise<{ readonly leader: string; readonly bytesPerWrite: number }> {
-  const { status } = (await json(await api.open('GET', STATUS_PATH))) as PeerStatus;
+  const { status } = (await json(
+    await api.open('GET', '/apis/skein.dev/v1/peerstatuses/self'),
+  )) as PeerStatus;
   const { name: leader, pid } = full.find(({ name }) => name === status.leader)!;
   const before = sentBytes(pid);
   for (let write = 0; write < WRITES; write++) {

@@ -8,7 +8,7 @@ describe('the servers of a kubeconfig', () => {
     { status: { api: 'https://127.0.0.1', publicApi: 'https://203.0.113.1' } },
     { status: { api: 'https://10.255.0.2', publicApi: 'https://203.0.113.2' } },
     { status: { api: 'https://10.255.0.3' } },
-    { status: { api: 'https://10.255.0.4', state: 'left' } },
+    { status: { api: 'https://10.255.0.4', state: 'left' as const } },
   ];
   const hostsFor = (asked: string, use: ServerUse): string =>
     serversOf(peers, `https://${asked}`, use)

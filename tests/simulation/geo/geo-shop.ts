@@ -9,12 +9,12 @@ import { zoneChanges } from '../../../actors/resources/federation/zone-change-re
 import type { ExtraReply, ExtraRequest, ExtraVerb } from '../../../actors/api/extra-resources.ts';
 import type { Diagnosis } from '../../../actors/node/health/diagnosis.ts';
 import type { CheckResult } from '../../../actors/objects/health/finding.ts';
-import type { Move } from '../../../cli/zones/commands/move.ts';
 import { unwrap } from '../../../runtime/index.ts';
 import type { Member } from '../cluster.ts';
 import { APPS, CLAIMS, claimSpec, PLACEMENTS, workload } from '../zones/shop.ts';
 import { openThreeZones, ZONES } from '../zones/three-zones.ts';
 import { checkWrites } from './write-checker.ts';
+import type { Move } from '../../../actors/index.ts';
 
 export const UNCOPIED_CLAIM = 'data-uploads-0';
 

@@ -2,11 +2,10 @@
 
 import type { PersistentVolumeList } from 'kubernetes-types/core/v1.d.ts';
 import { isGeoVolume, isStandby } from '../../../actors/objects/storage/geo-volumes.ts';
-import type { Move } from '../../../cli/zones/commands/move.ts';
-import type { ZoneObject } from '../../../cli/zones/commands/zones.ts';
 import { NAMESPACE } from './applications.ts';
 import { ZONES } from './sequence.ts';
 import type { OwnerWorld } from './world.ts';
+import type { Move, ZoneObject } from '../../../actors/index.ts';
 
 const API = '/apis/skein.dev/v1';
 export const MOVE_PATH = `${API}/moves/${NAMESPACE}`;

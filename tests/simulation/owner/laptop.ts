@@ -92,7 +92,7 @@ export function openLaptop(world: OwnerWorld, home: string): Laptop {
       isRoot: false,
       isInteractive: false,
       interrupted: interrupt.signal,
-      goOnUnread: () => undefined,
+      endWhenUnread: () => undefined,
       ports,
     });
     const ctrlC = clock.setTimer(COMMAND_TIMEOUT_MS, () => interrupt.abort());

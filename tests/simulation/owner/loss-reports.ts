@@ -1,8 +1,8 @@
 // The losses of writes that `skein move` has shown to the user.
 
-import type { Move } from '../../../cli/zones/commands/move.ts';
 import { MOVE_PATH } from './cluster-views.ts';
 import type { OwnerWorld } from './world.ts';
+import type { Move } from '../../../actors/index.ts';
 
 export interface LossReports {
   /** Reads the zone's report of the last takeover. False if the zone does not respond. */

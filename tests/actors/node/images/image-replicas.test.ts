@@ -11,7 +11,7 @@ import { openImages } from '../../../../actors/node/images/open-images.ts';
 import type { SharedImagesDependencies } from '../../../../actors/node/images/open-images.ts';
 import { leaveZone } from '../../../../actors/peer/leaving.ts';
 import { loadedImagesResource } from '../../../../actors/resources/images/loaded-image-resource.ts';
-import type { Client, Request } from '../../../../cli/client/client.ts';
+import { type Client, type Request, withApi } from '../../../../cli/client/client.ts';
 import { blobOf, type ArchivedImage } from '../../../../cli/images/image-archive.ts';
 import { listLoadedImages, unloadImage, uploadImage } from '../../../../cli/images/image-upload.ts';
 import { refused } from '../../../../cli/shell/failure.ts';
@@ -78,7 +78,7 @@ async function openZone(directory: string, names: readonly string[], engineWithB
       const request = { verb, body, name: path.split('/').at(-1), behalf: { type: 'user' } };
       return (unwrap(await handler(request as unknown as ExtraRequest)) as ExtraReply).body;
     };
-    clients.set(name, { json } as Client);
+    clients.set(name, withApi({ json, clock: createSystemClock() } as Client));
   }
   const holders = async ({ blobs }: ArchivedImage): Promise<readonly string[]> => {
     const found: string[] = [];
@@ -198,7 +198,12 @@ describe('the upload of an image', () => {
       /"(replicate|fetch|encoding)"/.test(JSON.stringify(request.body))
         ? Promise.reject(refused('unknown field', { code: 400, reason: 'BadRequest' }))
         : zone.at('a').json(request);
-    const { warning } = await uploadImage({ json } as Client, imageOf('1'), 'app:1', UNINTERRUPTED);
+    const { warning } = await uploadImage(
+      withApi({ json, clock: createSystemClock() } as Client),
+      imageOf('1'),
+      'app:1',
+      UNINTERRUPTED,
+    );
     assert.match(warning ?? '', /earlier release/);
     assert.deepEqual(await zone.holders(imageOf('1')), ['a']);
   });

@@ -1,0 +1,260 @@
+// Spreads a namespace over several zones: writes its Placement, binds the zones' administrators, and awaits the result.
+
+import type { Api } from '../client/api/api.ts';
+import type { Fields } from '../client/api/collection.ts';
+import type { KindName, ObjectTypes, PlacementSpec, Stored } from '../../actors/index.ts';
+import type { OperationContext } from '../client/session.ts';
+import type { StoredCollection } from '../client/api/stored-kinds.ts';
+import type { Terminal } from '../shell/terminal.ts';
+import { alreadyExists, asFailure, isNotFound, refused } from '../shell/failure.ts';
+import { handOverImages } from '../images/image-handover.ts';
+import { ownZoneOf } from '../client/zones/zone-choice.ts';
+import { throughOutage, waitFor } from '../client/waiting.ts';
+
+/** If the zones have not agreed within this time, the user is told so. */
+const AGREEMENT_TIMEOUT_MS = 10_000;
+/** A zone that has just got the namespace has not reported its features yet. */
+const TRANSIENT_REASONS = ['Pending', 'UpgradeNeeded'];
+const PLACEMENT = 'placement';
+
+const PREFERENCE_TEXTS: Readonly<Record<string, string>> = {
+  cheapest: 'cheapest first',
+  even: 'evenly distributed',
+  order: 'in the order of the zones',
+};
+
+type Placement = Stored<'Placement'>;
+
+export interface SpreadOptions {
+  readonly namespace: string;
+  /** Default: the present zones if a setting is given, and otherwise all zones. */
+  readonly zones?: readonly string[] | undefined;
+  readonly prefer?: string | undefined;
+  /** Further fields of the Placement. The server validates them. */
+  readonly settings?: { readonly [Field in keyof PlacementSpec]?: string | undefined };
+  /** Replaces the other zones' own objects of the same names. */
+  readonly adopts?: boolean;
+  /** Goes on although a zone that leaves has the only copy of an image. */
+  readonly leavesData?: boolean;
+  /** Default true. */
+  readonly bindsAdministrators?: boolean;
+}
+
+export interface SpreadOutcome {
+  readonly summary: string;
+  readonly warnings: readonly string[];
+}
+
+/** Updates the object, or creates it. */
+async function put<Kind extends KindName>(
+  collection: StoredCollection<Kind>,
+  name: string,
+  fields: Fields<Stored<Kind>> & Fields<ObjectTypes[Kind]>,
+): Promise<Stored<Kind>> {
+  try {
+    return await collection.patch(name, fields);
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+  }
+  const { metadata } = fields as { readonly metadata?: object };
+  return collection
+    .create({ ...fields, metadata: { ...metadata, name } })
+    .catch((error: unknown) => {
+      if (!alreadyExists(error)) throw error;
+      return collection.patch(name, fields);
+    });
+}
+
+/** Runs `work` in a namespace that exists. One that was created for it is deleted again if `work` is refused as invalid. */
+async function inNamespace<T>(
+  { namespaces }: Api,
+  name: string,
+  work: () => Promise<T>,
+): Promise<T> {
+  if ((await namespaces.find(name)) !== undefined) return work();
+  await namespaces.create({ metadata: { name } });
+  return work().catch(async (error: unknown) => {
+    if (asFailure(error).status?.code === 422) await namespaces.delete(name);
+    throw error;
+  });
+}
+
+/**
+ * Binds each zone's administrators in the namespace. Until then they have no rights in other zones, and that includes
+ * the user who runs this command. The duty `zone-administrators` adds zones that get the namespace later.
+ */
+async function bindAdministrators(
+  api: Api,
+  namespace: string,
+  zones: readonly string[],
+): Promise<void> {
+  const apiGroup = 'rbac.authorization.k8s.io';
+  await put(api.roleBindings(namespace), 'zone-administrators', {
+    metadata: { annotations: { 'skein.dev/bound-zones': zones.join(',') } },
+    roleRef: { apiGroup, kind: 'ClusterRole', name: 'admin' },
+    subjects: zones.map((zone) => ({
+      apiGroup,
+      kind: 'Group',
+      name: `zone:${zone}:system:masters`,
+    })),
+  });
+}
+
+/**
+ * Returns the Placement once its status shows the zones' decision, or as it is at the timeout. Undefined once this zone
+ * no longer has it.
+ */
+function awaitAgreement(
+  { client, terminal }: OperationContext,
+  placed: Placement,
+): Promise<Placement | undefined> {
+  const { namespace, generation = 0 } = placed.metadata;
+  const isAnswered = ({
+    status: { observedGeneration = 0, conditions = [] } = {},
+  }: Placement): boolean =>
+    observedGeneration >= generation &&
+    !conditions.some(({ reason = '' }) => TRANSIENT_REASONS.includes(reason));
+  return waitFor(
+    client,
+    terminal.interrupted,
+    () => client.api.placements(namespace).find(PLACEMENT),
+    {
+      initial: placed,
+      until: (found) => found === undefined || isAnswered(found),
+      timeoutMs: AGREEMENT_TIMEOUT_MS,
+    },
+  );
+}
+
+function summarize({ spec = {}, status }: Placement, hasMirrors: boolean): string {
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  if (ready === undefined) return 'the zones have not agreed on it yet';
+  if (ready.status !== 'True' || !hasMirrors) return ready.message;
+  const { prefer = 'cheapest', atLeast = 2 } = spec;
+  const minimum = atLeast > 1 ? `, a replica in at least ${atLeast} zones` : '';
+  const jobs = spec.jobs === 'anywhere' ? '; Jobs run in any zone' : '';
+  return `${ready.message}; ${PREFERENCE_TEXTS[prefer] ?? prefer}${minimum}${jobs}`;
+}
+
+/** `placed` is the response to the write, from which a home zone of an earlier release has dropped unknown fields. */
+function warningsAbout(
+  { settings = {} }: SpreadOptions,
+  placed: Placement,
+  { status }: Placement,
+): readonly string[] {
+  const ignored = Object.entries(settings).filter(
+    ([field, value]) => value !== undefined && !(field in (placed.spec ?? {})),
+  );
+  const conditions = (status?.conditions ?? []).filter(
+    ({ type, status }) => type === 'Volumes' || (type !== 'Ready' && status === 'False'),
+  );
+  return [
+    ...ignored.map(
+      ([field]) =>
+        `${field} has no effect until the home zone is upgraded: repeat this command then`,
+    ),
+    ...conditions.map(({ message }) => message),
+  ];
+}
+
+function placementFields(
+  { adopts = false, prefer, settings = {} }: SpreadOptions,
+  zones: readonly string[] | undefined,
+  others: readonly string[],
+): Fields<Placement> {
+  const annotations = {
+    ...(adopts && { 'skein.dev/adopt': others.join(',') }),
+    // The flag also confirms a value that release 0.2.0 has stored.
+    ...(settings.singleWriters === 'move' && { 'skein.dev/confirm-singleWriters': 'move' }),
+  };
+  const spec = {
+    zones: zones ?? null,
+    ...(prefer && { prefer }),
+    ...settings,
+  } as Fields<PlacementSpec>;
+  return { ...(Object.keys(annotations).length > 0 && { metadata: { annotations } }), spec };
+}
+
+async function chooseZones(
+  api: Api,
+  options: SpreadOptions,
+  known: readonly string[],
+): Promise<readonly string[] | undefined> {
+  const { namespace, zones, settings = {} } = options;
+  const stranger = zones?.find((zone) => !known.includes(zone));
+  if (stranger !== undefined)
+    throw refused(
+      `There is no zone ${JSON.stringify(stranger)}. Known zones: ${known.join(', ')}.`,
+    );
+  // Changing a setting must not spread the namespace to further zones.
+  const keepsZones = Object.values(settings).some((value) => value !== undefined);
+  if (zones !== undefined || !keepsZones) return zones;
+  const [placement] = await api.placements(namespace).list();
+  return placement?.spec?.zones;
+}
+
+export async function spreadNamespace(
+  context: OperationContext,
+  options: SpreadOptions,
+): Promise<SpreadOutcome> {
+  const { client, terminal } = context;
+  const { api } = client;
+  const { namespace, leavesData = false, bindsAdministrators = true } = options;
+  const all = await api.zones.list();
+  const known = all.map(({ metadata }) => metadata.name);
+  const zones = await chooseZones(api, options, known);
+  const here = ownZoneOf(all)?.metadata.name;
+  const presentHome = all.find(({ status }) => status.homeOf.includes(namespace))?.metadata.name;
+  const home = presentHome ?? here;
+  const others = (zones ?? known).filter((zone) => zone !== home);
+  const isDropped = (zone: string): boolean =>
+    presentHome !== undefined && zone !== home && options.zones?.includes(zone) === false;
+  for (const zone of known.filter(isDropped))
+    await handOverImages(context, { zone, namespace }, leavesData);
+
+  const isFederated = known.length > 1;
+  const involved = [...new Set([here, home, ...others])].filter((zone) => zone !== undefined);
+  const bind = async (): Promise<void> => {
+    // A single zone is not bound yet, because it may get another name when it is federated.
+    if (bindsAdministrators)
+      await bindAdministrators(api, namespace, isFederated ? involved.sort() : []);
+  };
+  // A zone that has left the namespace can no longer write to it.
+  const isLeaving = here !== undefined && isDropped(here);
+  if (isLeaving) await bind();
+  const placed = await inNamespace(api, namespace, () =>
+    put(api.placements(namespace), PLACEMENT, placementFields(options, zones, others)),
+  );
+  if (!isLeaving) {
+    await throughOutage(client, terminal.interrupted, bind).catch((error: unknown) => {
+      // The server's message says that nothing was changed, which is true only of this last request.
+      if (asFailure(error).status?.code !== 503) throw error;
+      throw refused(
+        `The Placement of ${namespace} was changed, but the zones' administrators could not be bound yet. Repeat this command.`,
+      );
+    });
+  }
+
+  const outcome = (summary: string, warnings: readonly string[] = []): SpreadOutcome => ({
+    summary: `${namespace}: ${summary}`,
+    warnings,
+  });
+  if (!isFederated)
+    return outcome(
+      'there is only one zone; other zones get the namespace as soon as they are federated',
+    );
+  const placement = await awaitAgreement(context, placed);
+  if (placement === undefined) {
+    if (!isLeaving) throw refused(`The Placement of ${namespace} was deleted meanwhile.`);
+    return outcome(`zone ${here} has left the namespace; use --zone ${home} to reach it`);
+  }
+  const hasMirrors = all.some(
+    ({ metadata, spec }) => others.includes(metadata.name) && spec.witness !== true,
+  );
+  return outcome(summarize(placement, hasMirrors), warningsAbout(options, placed, placement));
+}
+
+export function printSpread(terminal: Terminal, { summary, warnings }: SpreadOutcome): void {
+  terminal.out(`${summary}\n`);
+  for (const warning of warnings) terminal.err(`Warning: ${warning}\n`);
+}
