@@ -72,7 +72,7 @@ export type {
   KnownZone,
 } from './federation/remote-transport.ts';
 export { PASS_LIFETIME_MS } from './federation/remote-verification.ts';
-export { joinStreams } from './federation/joined-streams.ts';
+export { joinStreams, passOnClose } from './federation/joined-streams.ts';
 export { respondToZone, requestFromZone, openMessageStream } from './federation/message-stream.ts';
 export type { MessageStream } from './federation/message-stream.ts';
 export type {

@@ -319,7 +319,11 @@ const connections: Faults = {
   'a stream of the mesh that breaks before its taker listens is only closed': async () => {
     const gone = Promise.reject(new Error('the link broke'));
     gone.catch(() => undefined);
-    const stream = { sink: () => gone, abort: () => undefined } as unknown as Stream;
+    const stream = {
+      status: 'reset',
+      sink: () => gone,
+      abort: () => undefined,
+    } as unknown as Stream;
     const source = { next: () => gone } as unknown as AsyncIterator<never>;
     const duplex = toDuplex(stream, source, { moved: () => undefined });
     await new Promise<void>((closed) => duplex.once('close', closed));

@@ -1,9 +1,14 @@
 // A libp2p stream as a Node Duplex, with back-pressure both ways; each direction ends by itself.
+//
+// The Duplex emits `end` only if the other side has ended its direction. A reset or a lost link before that is an
+// error, whether or not anybody reads. After it, the received bytes stay readable and only a write fails, as with TCP.
 
 import { Duplex } from 'node:stream';
 import type { Stream } from '@libp2p/interface';
 import { pipe } from 'it-pipe';
 import { Uint8ArrayList } from 'uint8arraylist';
+import { SkeinError } from '../../runtime/index.ts';
+import { onStreamBreak } from './stream-break.ts';
 
 /** The bytes that a reader may leave unread before the other side has to wait; the muxer's window adds to it. */
 const READ_AHEAD_BYTES = 64 * 1024;
@@ -30,6 +35,8 @@ export function toDuplex(
   let isEnded = false;
   let wake: (() => void) | undefined;
   let isReading = false;
+  let isBroken = false;
+  let isTruncated = false;
 
   const source = async function* (): AsyncGenerator<Uint8Array | Uint8ArrayList> {
     if (before !== undefined) yield before;
@@ -55,7 +62,7 @@ export function toDuplex(
       for (;;) {
         const next = await chunks.next();
         if (next.done === true) {
-          duplex.push(null);
+          if (!isTruncated) duplex.push(null);
           return;
         }
         moved();
@@ -70,6 +77,12 @@ export function toDuplex(
     }
   };
 
+  const send = (written: readonly Uint8Array[], done: (error?: Error) => void): void => {
+    if (isBroken) return done(brokenStream());
+    pending = { chunks: written, done };
+    wake?.();
+  };
+
   const duplex = new Duplex({
     allowHalfOpen: true,
     readableHighWaterMark: READ_AHEAD_BYTES,
@@ -78,17 +91,20 @@ export function toDuplex(
       if (!isReading) readNext().catch((error: Error) => duplex.destroy(error));
     },
     write(chunk: Buffer, _encoding, done) {
-      pending = { chunks: [chunk], done };
-      wake?.();
+      send([chunk], done);
     },
     writev(items: { readonly chunk: Buffer }[], done) {
-      pending = { chunks: items.map(({ chunk }) => chunk), done };
-      wake?.();
+      send(
+        items.map(({ chunk }) => chunk),
+        done,
+      );
     },
     final(done) {
       isEnded = true;
       wake?.();
-      done();
+      if (isBroken) return done();
+      // The last chunk may still wait for the muxer's window, and a `destroy` after `finish` would discard it.
+      void sent.then(() => done());
     },
     destroy(error, done) {
       isEnded = true;
@@ -104,9 +120,22 @@ export function toDuplex(
   // The link may break before its user listens for errors, and its end is reported anyway.
   duplex.on('error', () => undefined);
   if (rest !== undefined && rest.length > 0) duplex.push(viewOf(rest));
-  pipe(source, stream.sink).catch((error: Error) => duplex.destroy(error));
+  const sent = pipe(source, stream.sink).catch((error: Error) => void duplex.destroy(error));
+  onStreamBreak(stream, (hasRemoteEnded) => {
+    isBroken = true;
+    isTruncated = !hasRemoteEnded;
+    const isSending =
+      duplex.writableLength > 0 || (duplex.writableEnded && !duplex.writableFinished);
+    // A waiting reader first gets the bytes that arrived before the break.
+    setImmediate(() => {
+      if (isTruncated || isSending) duplex.destroy(brokenStream());
+    });
+  });
   return duplex;
 }
+
+const brokenStream = (): SkeinError =>
+  new SkeinError('unavailable', 'the stream was reset, or the link to the other peer was lost');
 
 /** Wraps the same bytes as a Buffer, without a copy. */
 function viewOf(bytes: Uint8Array): Buffer {
