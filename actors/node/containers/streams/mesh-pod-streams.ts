@@ -173,6 +173,11 @@ function remoteSession(stream: Duplex, hasInput: boolean): ExecSession {
       hungUp();
     });
     stream.once('error', hungUp);
+    // Without an exit frame before it, even an orderly end is a failure.
+    stream.once('end', () => {
+      hungUp();
+      stream.end();
+    });
     receiveFrames(stream, ({ type, payload }) => {
       switch (type) {
         case frameTypes.stdout:

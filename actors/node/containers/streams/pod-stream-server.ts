@@ -1,6 +1,7 @@
 // Serves other peers' requests for logs, exec, attach and port-forward of the pods here.
 
 import type { Duplex, Readable, Writable } from 'node:stream';
+import { passOnClose } from '../../../../mesh/index.ts';
 import {
   asSkeinError,
   failed,
@@ -37,13 +38,21 @@ export function servePlain(
     .then((source) => {
       if (!sendAnswer(stream, source) || !source.ok) return;
       const { value } = source;
-      stream.once('close', () => value.destroy());
-      stream.once('error', () => value.destroy());
-      value.once('error', () => stream.destroy());
+      value.on('error', () => stream.destroy());
+      // The asking peer may have disconnected meanwhile.
+      if (stream.destroyed) return void value.destroy();
+      value.once('close', () => {
+        if (!value.readableEnded) stream.destroy();
+      });
       value.pipe(stream);
-      if (what === 'connect') stream.pipe(value as Duplex);
-      // The reader of a log sends no data; reading is only needed to notice that it has disconnected.
-      else stream.resume();
+      if (what === 'connect') {
+        passOnClose(stream, value as Duplex);
+        stream.pipe(value as Duplex);
+      } else {
+        stream.on('error', () => value.destroy()).once('close', () => value.destroy());
+        // The reader of a log sends no data; reading is only needed to notice that it has disconnected.
+        stream.resume();
+      }
     });
 }
 

@@ -123,7 +123,8 @@ async function sendChanges(path: string, withinMs: number, stream: Duplex): Prom
     path,
   );
   stream.once('close', kill).resume();
-  child.stdout!.pipe(stream, { end: false });
+  if (stream.destroyed) kill();
+  else child.stdout!.pipe(stream, { end: false });
   await ended;
   stream.end(LIST_END);
 }
@@ -137,7 +138,8 @@ async function sendFiles(path: string, stream: Duplex): Promise<void> {
     const args = ['--server', '--daemon', `--config=${join(directory, 'config')}`, '.'];
     const { child, ended, kill } = start('rsync', args, directory, VANISHED);
     stream.once('close', kill).pipe(child.stdin!);
-    child.stdout!.pipe(stream);
+    if (stream.destroyed) kill();
+    else child.stdout!.pipe(stream);
     await ended;
   } finally {
     await rm(directory, { recursive: true, force: true });

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -59,6 +60,13 @@ describe('the rsync copier', function () {
     assertEqual();
     assert.equal(shell('du -k holes', target), '0\tholes\n');
   });
+
+  for (const request of [{}, { changedWithinMs: 60_000 }])
+    it(`stops serving ${JSON.stringify(request)} on a stream that was cut before it began`, async () => {
+      const [stream] = duplexPair();
+      await once(stream.destroy(), 'close');
+      assert.equal((await rsyncCopier.serve(source, request, stream)).ok, false);
+    });
 
   it('sends only differences, and deletes what the old volume no longer has', async () => {
     shell('mkdir gone; echo a > gone/file; echo a > renamed');
