@@ -119,7 +119,7 @@ function responseHeaders(upstream: IncomingMessage, base: string): OutgoingHttpH
 
 async function passPage(page: IncomingMessage, to: Writable, base: string): Promise<void> {
   const stages = await linkRewriting(page, base);
-  await pipeline([page, ...stages, to]).catch(() => to.destroy());
+  await pipeline([page, ...stages, to]).catch((error: Error) => to.destroy(error));
 }
 
 const queryOf = (message: IncomingMessage | Http2ServerRequest): string => {
@@ -229,7 +229,7 @@ export function createHttpProxy(clock: Clock): HttpProxy {
       asked.on('error', (error: NodeJS.ErrnoException) => {
         const isRead = isBare && ['GET', 'HEAD'].includes(message.method ?? '');
         const isCut = asked.reusedSocket && error.code === 'ECONNRESET';
-        if (response.headersSent) response.destroy();
+        if (response.headersSent) response.destroy(error);
         // The target may close an idle connection just as it is reused, so a read is retried once.
         else if (isRead && isCut && !isSecond) resolve(forward(whole, target, true));
         else resolve(target.isFullPeer ? fullPeerLost() : unreachable(error.message));
@@ -249,8 +249,8 @@ export function createHttpProxy(clock: Clock): HttpProxy {
         // Clients may wait for the headers before they do anything.
         response.flushHeaders();
         // The response is incomplete, so the client's connection is reset too. Otherwise the response would look
-        // complete.
-        upstream.on('error', () => response.destroy());
+        // complete. HTTP/2 needs the error for that: without one, the stream is closed with NO_ERROR.
+        upstream.on('error', (error) => response.destroy(error));
         if (isPage) void passPage(upstream, response, target.base);
         else upstream.pipe(response);
       });
@@ -287,7 +287,7 @@ export function createHttpProxy(clock: Clock): HttpProxy {
               ([name, values]) => [values].flat().flatMap((value) => [name, String(value)]),
             );
             socket.write(headText(upstream, [...retained, 'connection', 'close']));
-            upstream.pipe(socket);
+            upstream.on('error', () => socket.destroy()).pipe(socket);
           });
         });
       }),

@@ -8,7 +8,12 @@ import { frame, packed, type ChannelProtocol } from './channel-protocol.ts';
 const HIGH_WATER_BYTES = 1024 * 1024;
 
 /** WebSocket close codes (RFC 6455 section 7.4.1). */
-export const CLOSE = { normal: 1000, goingAway: 1001, protocolError: 1002 } as const;
+export const CLOSE = {
+  normal: 1000,
+  goingAway: 1001,
+  protocolError: 1002,
+  internalError: 1011,
+} as const;
 
 /** A message as a single Buffer. */
 export const bytesOf = (data: RawData): Buffer =>

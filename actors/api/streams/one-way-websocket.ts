@@ -42,7 +42,8 @@ export async function streamToWebSocket(
   const toMessage = (chunk: Buffer | string): Buffer | string =>
     protocol === IN_BASE64 ? Buffer.from(chunk).toString('base64') : Buffer.from(chunk);
   await sendAll(socket, response.stream, toMessage);
-  socket.close(CLOSE.normal);
+  if (response.stream.readableEnded) socket.close(CLOSE.normal);
+  else socket.close(CLOSE.internalError, 'the stream was interrupted');
 }
 
 function eventsTo(socket: WebSocket): EventSink {

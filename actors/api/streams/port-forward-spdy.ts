@@ -85,6 +85,8 @@ async function forward(
     errors.end();
     return;
   }
-  const why = await joinConnection(data, dialled.value);
-  errors.end(why === undefined ? undefined : forwardingError(port, why));
+  await joinConnection(data, dialled.value);
+  // kubectl exits at any text on an error stream, so a broken connection only resets its data stream. If the pod is
+  // gone, the next connection reports that.
+  errors.end();
 }

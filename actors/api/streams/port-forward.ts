@@ -41,17 +41,12 @@ export const forwardingError = (port: number, why: string): string =>
   `error forwarding port ${port}: ${why}`;
 
 /**
- * Connects both streams: an end is passed on, and a reset breaks the other side. Resolves once both are closed, with
- * an error text if the connection failed.
+ * Connects both streams: an end is passed on, and a reset breaks the other side. Resolves once both are closed.
  */
-export function joinConnection(stream: Duplex, connection: Duplex): Promise<string | undefined> {
-  let why: string | undefined;
+export async function joinConnection(stream: Duplex, connection: Duplex): Promise<void> {
   stream.pipe(connection);
   connection.pipe(stream);
-  connection.on('error', (error: Error) => {
-    why = error.message;
-    stream.destroy();
-  });
+  connection.on('error', () => stream.destroy());
   stream.on('error', () => connection.destroy());
   const gone = (one: Duplex, other: Duplex): Promise<void> =>
     new Promise((resolve) => {
@@ -63,5 +58,5 @@ export function joinConnection(stream: Duplex, connection: Duplex): Promise<stri
       if (one.closed) cut();
       else one.once('close', cut);
     });
-  return Promise.all([gone(stream, connection), gone(connection, stream)]).then(() => why);
+  await Promise.all([gone(stream, connection), gone(connection, stream)]);
 }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { duplexPair, type Duplex } from 'node:stream';
 import { frame } from '../../../../actors/api/streams/channel-protocol.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, unwrap } from '../../../../runtime/index.ts';
 import { createSpdyClient } from '../../objects/spdy/spdy-test-client.ts';
 import { createHttpsFixture, type HttpsFixture } from './https-fixture.ts';
 
@@ -100,6 +100,23 @@ describe('port-forwarding', () => {
         (await connections(2))[1]!.connection.destroy();
         await client.all(second.data);
         assert.ok(client.wasReset(second.data));
+        wire.destroy();
+      });
+
+      it('writes no error for a connection that the pod resets, since kubectl would exit', async () => {
+        const wire = await open();
+        const client = createSpdyClient(wire);
+        const { dial } = https.streams;
+        https.streams.dial = (port) => {
+          const connection = unwrap(dial(port));
+          served.at(-1)!.connection.once('data', () => connection.destroy(new Error('ECONNRESET')));
+          return ok(connection);
+        };
+        const { data, error } = connect(client, 80, 0);
+        client.write(data, 'request');
+        assert.equal(await client.all(error), '');
+        await client.all(data);
+        assert.ok(client.wasReset(data));
         wire.destroy();
       });
 
