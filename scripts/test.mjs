@@ -3,6 +3,7 @@
 //   node scripts/test.mjs SUITE [PART…] [MOCHA'S FLAGS]     as in `npm run test:system -- acceptance --grep HTTPS`
 //
 // SUITE is `default`, `system` or `long`, or `quick`: the tests of `default` that are named after one source file.
+// `long` continues with the files that have not passed on this build, and takes `--budget 50m` and `--fresh`.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -10,6 +11,9 @@ import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync } fr
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseOptions, UsageError } from '../dist/tests/long-suite/options.js';
+import { EXIT_CODES, exitCodeOf, formatProgress } from '../dist/tests/long-suite/progress.js';
+import { resumeLongSuite } from '../dist/tests/long-suite/resume.js';
 import { quickTests } from '../dist/tests/quick-tests.js';
 import { batchesOf, PARTS } from '../dist/tests/suites.js';
 import { stop } from './commands.mjs';
@@ -43,7 +47,7 @@ const formatCost = ({ wallSeconds, cpuSeconds }) =>
   `${Math.round(wallSeconds)} s, CPU ${Math.round(cpuSeconds)} s`;
 
 /** Runs one mocha process. Its output is printed when it has ended, so that outputs do not interleave. */
-async function runBatch({ name, files }) {
+async function runBatch({ name, files }, mochaFlags = flags) {
   const startMs = performance.now();
   const compiled = files.map((file) => `dist/${file.replace(/\.ts$/, '.js')}`);
   const reporter = `--reporter=${files.length === 1 ? 'spec' : 'dot'}`;
@@ -51,7 +55,7 @@ async function runBatch({ name, files }) {
   const directory = mkdtempSync(join(tmpdir(), 'skein-mocha-'));
   const log = openSync(join(directory, 'log'), 'a');
   const times = join(directory, 'times');
-  const command = [process.execPath, mocha, reporter, '--no-color', ...compiled, ...flags];
+  const command = [process.execPath, mocha, reporter, '--no-color', ...compiled, ...mochaFlags];
   const child = spawn('sh', ['-c', TIMED, times, ...command], { stdio: ['ignore', log, log] });
   closeSync(log);
   const [code] = await once(child, 'exit');
@@ -63,15 +67,19 @@ async function runBatch({ name, files }) {
   );
   const [, passing = 0, pending = 0, failing = 0] = summary ?? [];
   const isFailed = code !== 0 || summary === null;
-  total.passing += Number(passing);
-  total.pending += Number(pending);
-  // A process that crashed counts as a failure too.
-  total.failing += Math.max(Number(failing), Number(isFailed));
+  const counts = {
+    passing: Number(passing),
+    pending: Number(pending),
+    // A process that crashed counts as a failure too.
+    failing: Math.max(Number(failing), Number(isFailed)),
+  };
+  for (const [kind, count] of Object.entries(counts)) total[kind] += count;
   const cost = { name, wallSeconds: (performance.now() - startMs) / 1_000, cpuSeconds };
   costs.push(cost);
   const heading = `=== ${name}: ${isFailed ? 'FAILED' : 'ok'} in ${formatCost(cost)}`;
   console.log(`${heading}\n${output.trimEnd()}\n`);
   if (isFailed) failures.push(`${heading}\n${output.slice(summary?.index)}`);
+  return counts;
 }
 
 async function drain(queue) {
@@ -108,13 +116,49 @@ function askedParts() {
   return parts.filter(({ name }) => names.length === 0 || names.includes(name));
 }
 
-if (suite === 'quick') {
-  flags.push('--parallel', '--jobs=2');
-  await runBatch({ name: 'quick', files: quickTests().map((name) => `${name}.ts`) });
-} else {
-  await runParts(askedParts());
+function report() {
+  reportCosts();
+  for (const failure of failures) console.log(failure);
+  console.log(`${total.passing} passed, ${total.failing} failed, ${total.pending} skipped`);
 }
-reportCosts();
-for (const failure of failures) console.log(failure);
-console.log(`${total.passing} passed, ${total.failing} failed, ${total.pending} skipped`);
-process.exitCode = total.failing === 0 && total.passing > 0 ? 0 : 1;
+
+const hasPassed = () => total.failing === 0 && total.passing > 0;
+
+/** @returns {Promise<number>} the exit code */
+async function runLongSuite() {
+  const parts = askedParts();
+  const options = parseOptions(flags);
+  const mochaFlags = [...options.mochaFlags, process.env.MOCHA_OPTIONS ?? ''].join(' ').trim();
+  if (mochaFlags !== '') {
+    if (options.isFresh || options.budgetMs !== undefined) {
+      stop(`MOCHA_OPTIONS="${mochaFlags}" cannot be combined with --budget or --fresh: unset it`);
+    }
+    const note = `This run is not recorded, because mocha's flags may leave out tests: ${mochaFlags}`;
+    console.log(`${note}\n`);
+    await runParts(parts);
+    report();
+    console.log(note);
+    return hasPassed() ? EXIT_CODES.skipped : EXIT_CODES.failed;
+  }
+  const progress = await resumeLongSuite(parts, options, (batch) => runBatch(batch, []));
+  if (costs.length > 0) report();
+  const partNames = parts.map(({ name }) => name);
+  console.log(formatProgress(progress, partNames));
+  return exitCodeOf(progress);
+}
+
+if (suite === 'long') {
+  process.exitCode = await runLongSuite().catch((error) => {
+    if (error instanceof UsageError) stop(error.message);
+    throw error;
+  });
+} else {
+  if (suite === 'quick') {
+    flags.push('--parallel', '--jobs=2');
+    await runBatch({ name: 'quick', files: quickTests().map((name) => `${name}.ts`) });
+  } else {
+    await runParts(askedParts());
+  }
+  report();
+  process.exitCode = hasPassed() ? 0 : 1;
+}
