@@ -1,4 +1,4 @@
-// Every seed that ever failed, with what it found: all are replayed by every run of the tests.
+// Every seed that ever failed, with what it found: `npm run test:long -- simulation` replays them all.
 
 export interface FailedSeed {
   readonly seed: number;
