@@ -1,7 +1,7 @@
 // The flags of `up` and `join` for the logs of deleted pods.
 
 import type { HostOptions } from '../../../actors/index.ts';
-import { budgetOf } from './disk-budget.ts';
+import { budgetOf } from './budget-flags.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import type { Arguments, FlagDefinitions } from '../../shell/flags.ts';
 

@@ -7,7 +7,7 @@ import {
   reportedAddresses,
   statusAddresses,
 } from '../../../../actors/objects/global-dns/public-addresses.ts';
-import { publicAddressesOf } from '../../../../cli/machines/host/public-addresses.ts';
+import { publicAddressesOf } from '../../../../cli/machines/host/address-flags.ts';
 import type { Arguments } from '../../../../cli/shell/flags.ts';
 import { levelKey } from '../../../../consensus/index.ts';
 import { viewOf } from '../view-of.ts';
