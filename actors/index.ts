@@ -87,7 +87,15 @@ export { RECEIVER_SECRET_TYPE } from './zone/health/receivers/namespace-receiver
 export { RULE_NAMES } from './zone/health/rule-names.ts';
 export type { LocalUpgrade } from './node/upgrade/machine-maintenance.ts';
 export { fileDigest, UPGRADE_FILE } from './node/upgrade/system-maintenance.ts';
-export type { RebootObject, RolloutObject } from './resources/upgrade/maintenance-resources.ts';
+export type {
+  RebootObject,
+  ReleaseChunk,
+  ReleaseUpload,
+  RolloutObject,
+} from './resources/upgrade/maintenance-resources.ts';
+export type { UpgradeObject } from './resources/upgrade/upgrade-resource.ts';
+export type { RebalanceObject } from './resources/scheduling/rebalance-resource.ts';
+export type { EvictionPolicyObject } from './peer/replication/feature.ts';
 export { forgetCrashes } from './peer/host/crash-record.ts';
 export { EPHEMERAL_LABEL, type Growth } from './objects/scheduling/zone-growth.ts';
 export { quantityMillis, quantityUnits } from './values/quantity.ts';

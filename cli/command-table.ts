@@ -54,6 +54,7 @@ import { peersRemoveCommand } from './machines/commands/peers-remove.ts';
 import { imagesCommand, imagesSetCommand } from './images/commands/images.ts';
 import { imagesLoadCommand, imagesUnloadCommand } from './images/commands/images-load.ts';
 import { machinesCommands } from './machines/commands/machines.ts';
+import { cloudInitCommand } from './machines/commands/machines-cloud-init.ts';
 import { moveCommand } from './zones/commands/move.ts';
 import { networkCommand, networkSetCommand } from './network/commands/network.ts';
 import { patchCommand } from './objects/commands/patch.ts';
@@ -106,6 +107,7 @@ export const commandGroups: CommandGroups = [
       upCommand,
       joinCommand,
       ...machinesCommands,
+      cloudInitCommand,
       installCommand,
       uninstallCommand,
       tokenCreateCommand,

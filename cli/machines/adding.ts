@@ -12,18 +12,36 @@ import { assertAdministrator } from '../client/access-review.ts';
 import type { Session } from '../client/session.ts';
 import { knownZones } from '../client/zones/zone-choice.ts';
 import { kubeconfigPaths } from '../client/kubeconfig/kubeconfig.ts';
-import type { Invocation } from '../shell/command.ts';
 import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
 import { checkNames, checkVersion, isTranslated, joinCandidates, loginNameOf } from './add-plan.ts';
 import { OWN_SKEIN, removeUpload, sendRelease, type Inspected } from './inspection.ts';
-import { CONCURRENCY, inspectAll, progressOf } from './machine-list.ts';
+import { CONCURRENCY, inspectAll, progressPrinter } from './machine-list.ts';
 import { readArchives, releaseFinder } from './releases.ts';
-import { apiSponsor, peerIdOf, sshSponsor, type Sponsor } from './sponsor.ts';
+import { apiSponsor, sshSponsor, type Sponsor } from './sponsor.ts';
 import { quote, type Connections } from './ssh.ts';
 import { logIn } from '../access/logging-in.ts';
+import type { Terminal } from '../shell/terminal.ts';
 
 /** The lines of `skein install` that only repeat a success, advise root, or hold a token. */
 const UNSHOWN = /^(ok |skip |`systemctl status|`skein token create|To add a machine)|--token /;
+
+export interface AdditionOptions {
+  readonly destinations: readonly string[];
+  readonly connections: Connections;
+  /** Created if it is new. Default: the zone of the current cluster. */
+  readonly zone: string | undefined;
+  /** `letsencrypt`, or the URL of an ACME directory. */
+  readonly acme: string | undefined;
+  readonly archives: readonly string[];
+  /** Passed to `skein install` on each machine. */
+  readonly installFlags: readonly string[];
+  /** The file that the user has named. If it does not exist, it gets the login of a new cluster. */
+  readonly kubeconfig: string | undefined;
+  /** Called only if this computer knows a cluster. */
+  readonly openCluster: () => Promise<Session>;
+  /** Gets the failure to sign in, after which the remaining steps still run. */
+  readonly report: (error: unknown) => void;
+}
 
 /** Where the machines go. */
 interface Target {
@@ -34,18 +52,18 @@ interface Target {
 }
 
 /** Undefined if this computer knows no cluster, or --kubeconfig names a new file. */
-async function currentCluster({
-  args,
-  terminal,
-  session,
-}: Invocation): Promise<Session | undefined> {
-  const named = args.text('kubeconfig') ?? (terminal.environment['SKEIN_KUBECONFIG'] || undefined);
+async function currentCluster(
+  terminal: Terminal,
+  { kubeconfig, openCluster }: AdditionOptions,
+): Promise<Session | undefined> {
   const paths =
-    named === undefined ? kubeconfigPaths(terminal) : [resolve(terminal.directory, named)];
-  const path = paths.find((one) => existsSync(one));
+    kubeconfig === undefined
+      ? kubeconfigPaths(terminal)
+      : [resolve(terminal.directory, kubeconfig)];
+  const path = paths.find((candidate) => existsSync(candidate));
   if (path === undefined) return undefined;
   try {
-    const opened = await session();
+    const opened = await openCluster();
     await opened.client.api.peerStatuses.get('self');
     return opened;
   } catch (error) {
@@ -85,10 +103,8 @@ async function findTarget(
 
 /** The first address of a live member that the machine can connect to. */
 async function joinAddress({ remote }: Inspected, sponsor: Sponsor): Promise<string> {
-  const alive = (await sponsor.members()).filter(({ status }) => status?.state === 'alive');
-  const candidates = joinCandidates(
-    alive.flatMap(({ spec }) => (spec?.['addresses'] ?? []) as readonly string[]),
-  );
+  const alive = (await sponsor.members()).filter(({ status }) => status.state === 'alive');
+  const candidates = joinCandidates(alive.flatMap(({ spec }) => spec.addresses));
   for (const { host, port } of candidates) {
     const probe = `timeout 3 bash -c ${quote(`: <> /dev/tcp/${host}/${port}`)} 2> /dev/null && echo open || true`;
     if (/^open$/m.test(await remote.run(probe))) return formatHostPort({ host, port });
@@ -111,14 +127,16 @@ async function natFlags(
     : [];
 }
 
-async function signIn(invocation: Invocation, { remote }: Inspected): Promise<void> {
-  const { args, terminal } = invocation;
+async function signIn(
+  terminal: Terminal,
+  { remote }: Inspected,
+  file: string | undefined,
+): Promise<void> {
   const name = loginNameOf(userInfo().username, hostname());
   const [link] =
     /^https:\S+$/m.exec(
       await remote.run(`${OWN_SKEIN} user invite ${quote(name)} --role admin --ttl 15m`),
     ) ?? [];
-  const file = args.text('kubeconfig') ?? (terminal.environment['SKEIN_KUBECONFIG'] || undefined);
   await logIn(terminal, { link: link ?? '', file }).catch((error: unknown) => {
     const { exitCode, message } = asFailure(error);
     throw new CommandFailure(
@@ -128,35 +146,36 @@ async function signIn(invocation: Invocation, { remote }: Inspected): Promise<vo
   });
 }
 
-export async function addMachines(invocation: Invocation, connections: Connections): Promise<void> {
-  const { args, terminal, report, hasFailed } = invocation;
-  const zone = args.text('zone');
-  const findRelease = releaseFinder(await readArchives(args.texts('archive'), terminal), terminal);
-  const current = await currentCluster(invocation);
+export async function addMachines(terminal: Terminal, options: AdditionOptions): Promise<void> {
+  const { destinations, connections, zone, acme, archives, installFlags } = options;
+  const findRelease = releaseFinder(await readArchives(archives, terminal), terminal);
+  const current = await currentCluster(terminal, options);
   if (current !== undefined) await assertAdministrator(current.client, 'add machines');
-  const machines = await inspectAll(args.positionals, connections, terminal);
+  const machines = await inspectAll(destinations, connections, terminal);
   const target = await findTarget(current, zone, machines);
   const members = (await target.sponsor?.members()) ?? [];
-  if (!args.rest.some((flag) => flag.startsWith('--name')))
-    checkNames(machines, new Map(members.map((one) => [one.metadata?.name ?? '', peerIdOf(one)])));
+  if (!installFlags.some((flag) => flag.startsWith('--name')))
+    checkNames(
+      machines,
+      new Map(members.map(({ metadata, spec }) => [metadata.name, spec.peerId])),
+    );
   const isMember = ({ peer }: Inspected): boolean =>
-    members.some((one) => peerIdOf(one) === peer?.peer);
+    members.some(({ spec }) => spec.peerId === peer?.peer);
   const newcomers = machines.filter((machine) => !isMember(machine));
-  const releases = await Promise.all(
+  const [release] = await Promise.all(
     newcomers.map(({ architecture }) => findRelease(architecture)),
   );
-  if (releases.length > 0 && args.texts('archive').length === 0)
+  if (release !== undefined && archives.length === 0)
     checkVersion(
-      releases[0]!.version,
-      members.flatMap(({ status }) => status?.version ?? []),
+      release.version,
+      members.flatMap(({ status }) => status.version ?? []),
     );
+  const flagsNote =
+    installFlags.length === 0
+      ? ''
+      : ', and keeps its flags: run `skein install` with new ones there';
   for (const machine of machines.filter(isMember))
-    progressOf(
-      machine,
-      terminal,
-    )(
-      `is the peer ${machine.peer!.name} already${args.rest.length === 0 ? '' : ', and keeps its flags: run `skein install` with new ones there'}`,
-    );
+    progressPrinter(machine, terminal)(`is the peer ${machine.peer?.name} already${flagsNote}`);
 
   const programs = new Map<Inspected, string>();
   const shown = new Set<string>();
@@ -169,8 +188,8 @@ export async function addMachines(invocation: Invocation, connections: Connectio
       programs.get(machine)!,
       'install',
       ...flags,
-      ...(await natFlags(machine, args.rest)),
-      ...args.rest,
+      ...(await natFlags(machine, installFlags)),
+      ...installFlags,
     ];
     const onLine = (line: string): void => {
       // The preparation and the installation print the same notes.
@@ -189,7 +208,7 @@ export async function addMachines(invocation: Invocation, connections: Connectio
       await sendRelease(
         machine,
         await findRelease(machine.architecture),
-        progressOf(machine, terminal),
+        progressPrinter(machine, terminal),
       ),
     );
     if (!machine.hasService) await install(machine, ['--prepare']);
@@ -205,14 +224,15 @@ export async function addMachines(invocation: Invocation, connections: Connectio
     some: readonly Inspected[],
     step: (machine: Inspected) => Promise<void>,
   ): Promise<readonly Inspected[]> => {
-    const attempt = (machine: Inspected): Promise<readonly Inspected[]> =>
-      step(machine).then(
-        () => [machine],
-        (error: unknown) => (
-          terminal.err(`${machine.remote.destination}: failed: ${asFailure(error).message}\n`),
-          []
-        ),
-      );
+    const attempt = async (machine: Inspected): Promise<readonly Inspected[]> => {
+      try {
+        await step(machine);
+        return [machine];
+      } catch (error) {
+        progressPrinter(machine, terminal)(`failed: ${asFailure(error).message}`);
+        return [];
+      }
+    };
     const succeeded = await mapConcurrently(some, CONCURRENCY, attempt);
     terminal.interrupted.throwIfAborted();
     return succeeded.flat();
@@ -225,34 +245,39 @@ export async function addMachines(invocation: Invocation, connections: Connectio
       return install(first, zone === undefined ? [] : [`--zone=${zone}`]);
     await join(first, federation.sponsor, zone);
     await first.remote.run(`${OWN_SKEIN} zones allow ${quote(federation.zone)} --admin`);
-    progressOf(
-      first,
-      terminal,
-    )(`the administrators of zone ${federation.zone} also administer ${zone}`);
+    const progress = progressPrinter(first, terminal);
+    progress(`the administrators of zone ${federation.zone} also administer ${zone}`);
   };
   const founders = await each(target.sponsor === undefined ? prepared.slice(0, 1) : [], found);
   const sponsor = target.sponsor ?? (founders[0] && sshSponsor(founders[0].remote));
-  const others = sponsor === undefined ? [] : prepared.filter((one) => !founders.includes(one));
-  const added = [...founders, ...(await each(others, (machine) => join(machine, sponsor!)))];
+  const others = prepared.filter((machine) => !founders.includes(machine));
+  const joined =
+    sponsor === undefined ? [] : await each(others, (machine) => join(machine, sponsor));
+  const added = [...founders, ...joined];
   await Promise.all(newcomers.map(removeUpload));
 
   const entry = founders[0] ?? machines.find(isMember);
-  if (current === undefined && entry !== undefined) await signIn(invocation, entry).catch(report);
-  const acme = args.text('acme');
+  let hasSignInFailed = false;
+  if (current === undefined && entry !== undefined) {
+    try {
+      await signIn(terminal, entry, options.kubeconfig);
+    } catch (error) {
+      hasSignInFailed = true;
+      options.report(error);
+    }
+  }
   if (acme !== undefined)
     await (entry ?? added[0])?.remote.run(
       `${OWN_SKEIN} annotate --overwrite ingressclass skein ${quote(`acme.skein.dev/server=${acme}`)} acme.skein.dev/terms=agreed`,
     );
   const missing = newcomers
-    .filter((one) => !added.includes(one))
+    .filter((machine) => !added.includes(machine))
     .map(({ remote }) => remote.destination);
   if (missing.length > 0)
     throw refused(`Not added: ${missing.join(', ')}. Fix the cause, and run this command again.`);
-  if (!hasFailed())
-    terminal.out(
-      `The zone has the machines ${(await sponsor!.members())
-        .map(({ metadata }) => metadata?.name)
-        .toSorted((a = '', b = '') => a.localeCompare(b))
-        .join(', ')}.\n`,
-    );
+  if (hasSignInFailed || sponsor === undefined) return;
+  const names = (await sponsor.members()).map(({ metadata }) => metadata.name);
+  terminal.out(
+    `The zone has the machines ${names.toSorted((a, b) => a.localeCompare(b)).join(', ')}.\n`,
+  );
 }

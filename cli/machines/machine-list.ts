@@ -9,7 +9,7 @@ import type { Connections } from './ssh.ts';
 /** A jump host's sshd accepts ten new connections at a time by default. */
 export const CONCURRENCY = 8;
 
-export const progressOf =
+export const progressPrinter =
   ({ remote }: Inspected, terminal: Terminal) =>
   (text: string): void =>
     terminal.err(`${remote.destination}: ${text}\n`);

@@ -3,33 +3,54 @@
 import type { Deployment } from 'kubernetes-types/apps/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 
-export const isReady = ({ metadata, status }: Pod): boolean =>
+const isReady = ({ metadata, status }: Pod): boolean =>
   metadata?.deletionTimestamp === undefined &&
   status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True') === true;
 
 const controllerOf = ({ metadata }: Pod) =>
   metadata?.ownerReferences?.find(({ controller }) => controller === true);
 
-/** `NAMESPACE/KIND/NAME` of the workload that replaces the pod; undefined if none does on another machine. */
-export function workloadOf(pod: Pod): string | undefined {
-  const { kind, name = '' } = controllerOf(pod) ?? {};
-  const hash = pod.metadata?.labels?.['pod-template-hash'];
-  if (kind === undefined || kind === 'DaemonSet' || kind === 'Node') return undefined;
-  const isOfDeployment = kind === 'ReplicaSet' && name.endsWith(`-${hash}`);
-  return `${pod.metadata?.namespace}/${isOfDeployment ? `Deployment/${name.slice(0, -hash!.length - 1)}` : `${kind}/${name}`}`;
+export interface Workload {
+  readonly namespace: string;
+  readonly kind: string;
+  readonly name: string;
 }
 
-/** The pods to move, by workload. The others stop with the machine, and start again after its boot. */
-export function podsToMove(
-  pods: readonly Pod[],
+export const workloadId = ({ namespace, kind, name }: Workload): string =>
+  `${namespace}/${kind}/${name}`;
+
+/** The workload that replaces the pod; undefined if none does on another machine. */
+function findWorkload(pod: Pod): Workload | undefined {
+  const { kind, name = '' } = controllerOf(pod) ?? {};
+  if (kind === undefined || kind === 'DaemonSet' || kind === 'Node') return undefined;
+  const { namespace = '', labels } = pod.metadata ?? {};
+  const suffix = `-${labels?.['pod-template-hash']}`;
+  if (kind !== 'ReplicaSet' || !name.endsWith(suffix)) return { namespace, kind, name };
+  return { namespace, kind: 'Deployment', name: name.slice(0, -suffix.length) };
+}
+
+export function belongsTo(pod: Pod, workload: Workload): boolean {
+  const own = findWorkload(pod);
+  return own !== undefined && workloadId(own) === workloadId(workload);
+}
+
+export interface WorkloadPods<P extends Pod> {
+  readonly workload: Workload;
+  readonly pods: readonly P[];
+}
+
+/** The pods to move, by the id of their workload. The others stop with the machine, and start again after its boot. */
+export function podsToMove<P extends Pod>(
+  pods: readonly P[],
   node: string,
-): ReadonlyMap<string, readonly Pod[]> {
-  const groups = new Map<string, Pod[]>();
+): ReadonlyMap<string, WorkloadPods<P>> {
+  const groups = new Map<string, WorkloadPods<P>>();
   for (const pod of pods) {
-    const workload = workloadOf(pod);
+    const workload = findWorkload(pod);
     const isActive = pod.status?.phase !== 'Succeeded' && pod.status?.phase !== 'Failed';
-    if (workload !== undefined && isActive && pod.spec?.nodeName === node)
-      groups.set(workload, [...(groups.get(workload) ?? []), pod]);
+    if (workload === undefined || !isActive || pod.spec?.nodeName !== node) continue;
+    const id = workloadId(workload);
+    groups.set(id, { workload, pods: [...(groups.get(id)?.pods ?? []), pod] });
   }
   return groups;
 }
@@ -42,16 +63,11 @@ export const needsSurge = ({ spec }: Deployment): boolean =>
   !/^0%?$/.test(String(spec.strategy?.rollingUpdate?.maxSurge)) &&
   spec.template.spec?.volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim) !== true;
 
-/** The ready pods of each workload that keeps running. */
-export function readyCounts(pods: readonly Pod[]): ReadonlyMap<string, number> {
-  const counts = new Map<string, number>();
-  for (const pod of pods) {
-    const workload = workloadOf(pod);
-    if (workload !== undefined && !workload.includes('/Job/'))
-      counts.set(workload, (counts.get(workload) ?? 0) + Number(isReady(pod)));
-  }
-  return counts;
-}
+/** The ready pods that a workload must have again after a reboot. The pods of a Job may complete meanwhile. */
+export const readyCount = (pods: readonly Pod[], workload: Workload): number =>
+  workload.kind === 'Job'
+    ? 0
+    : pods.filter((pod) => belongsTo(pod, workload) && isReady(pod)).length;
 
 const isUnschedulable = ({ status }: Pod): boolean =>
   status?.conditions?.some(({ type, status: is }) => type === 'PodScheduled' && is === 'False') ===

@@ -2,65 +2,95 @@
 //
 //   each: cordon --> move its pods, within their budgets --> reboot --> ready --> uncordon --> the workloads recover
 
-import type { Deployment } from 'kubernetes-types/apps/v1.d.ts';
-import type { Node, Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { RebootObject } from '../../actors/index.ts';
+import type { NodeSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { RebootObject, Stored } from '../../actors/index.ts';
 import { assertAdministrator } from '../client/access-review.ts';
+import type { Fields } from '../client/api/collection.ts';
 import type { Client } from '../client/client.ts';
-import type { Invocation } from '../shell/command.ts';
-import { parseSeconds } from '../shell/durations.ts';
-import { asFailure, isConflict, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
-import { pollUntil } from './polling.ts';
+import type { OperationContext } from '../client/session.ts';
+import { cleanUp, waitFor } from '../client/waiting.ts';
+import { asFailure, isConflict, isNotFound, refused } from '../shell/failure.ts';
 import {
+  belongsTo,
   hasRecovered,
   needsSurge,
   podsToMove,
-  readyCounts,
+  readyCount,
   waitsForMachine,
-  workloadOf,
+  workloadId,
+  type Workload,
+  type WorkloadPods,
 } from './reboot-plan.ts';
 
-const REBOOTS_PATH = '/apis/skein.dev/v1/reboots';
-const MERGE = 'application/merge-patch+json';
 /** Replacements prefer machines that have rebooted, so that they need not move again. */
 const PENDING_TAINT = { key: 'skein.dev/reboot-pending', effect: 'PreferNoSchedule' };
 const SHUTDOWN_TAINT = 'skein.dev/shutting-down';
 const SETTLE_MS = 10_000;
+const POLL_INTERVAL_MS = 1_000;
+/** A clean-up outlasts the timeout of its step, whose message says what has failed. */
+const CLEANUP_MARGIN_MS = 300_000;
+const OWN_ZONE = { isOfOwnZone: true };
 
-interface Reboots {
-  readonly client: Client;
-  readonly until: (check: () => Promise<string | undefined>) => Promise<void>;
-  readonly progress: (text: string) => void;
+type Pod = Stored<'Pod'>;
+
+export interface RebootOptions {
+  /** The names of peers; empty for all of the zone. */
+  readonly names: readonly string[];
+  readonly stepTimeoutMs: number;
 }
 
-const items = async <T>(client: Client, path: string): Promise<readonly T[]> =>
-  (await client.json<{ readonly items: readonly T[] }>({ path, isOfOwnZone: true })).items;
+interface Reboots extends OperationContext {
+  readonly stepTimeoutMs: number;
+  /** Ctrl-C, or the deadline of a clean-up. */
+  readonly signal: AbortSignal;
+}
 
-/** Undefined for a witness. */
-const readNode = (client: Client, name: string): Promise<Node | undefined> =>
-  client
-    .json<Node>({ path: `/api/v1/nodes/${name}` })
-    .catch((error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error as Error)));
+interface Relocation extends WorkloadPods<Pod> {
+  /** The workload's ready pods on all machines, before the first has moved. */
+  readonly readyBefore: number;
+}
 
-function changeNode(
-  { client, until }: Reboots,
-  name: string,
-  change: (spec: NonNullable<Node['spec']>) => object,
+/** Repeats `check` until it finds no obstacle. The last obstacle is the message at the timeout. */
+async function step(
+  { client, signal, stepTimeoutMs }: Reboots,
+  check: () => Promise<string | undefined>,
 ): Promise<void> {
-  return until(async () => {
-    const node = await readNode(client, name);
+  signal.throwIfAborted();
+  await waitFor(client, signal, check, {
+    until: (obstacle) => obstacle === undefined,
+    timeoutMs: stepTimeoutMs,
+    timeoutText: (obstacle) => `Timed out: ${obstacle}`,
+    intervalMs: POLL_INTERVAL_MS,
+    expectsRestarts: true,
+  });
+}
+
+/** Takes a cordon or a taint back, also after Ctrl-C. */
+const undo = (reboots: Reboots, work: (reboots: Reboots) => Promise<void>): Promise<void> =>
+  cleanUp(
+    reboots.client,
+    (signal) => work({ ...reboots, signal }),
+    reboots.stepTimeoutMs + CLEANUP_MARGIN_MS,
+  );
+
+/** Does nothing for a witness, which has no node. */
+function changeNode(
+  reboots: Reboots,
+  name: string,
+  change: (spec: NodeSpec) => Fields<NodeSpec>,
+): Promise<void> {
+  const { nodes } = reboots.client.api;
+  return step(reboots, async () => {
+    const node = await nodes.find(name);
     if (node === undefined) return undefined;
-    const body = {
-      metadata: { resourceVersion: node.metadata?.resourceVersion },
-      spec: change(node.spec ?? {}),
-    };
-    return client
-      .json({ method: 'PATCH', path: `/api/v1/nodes/${name}`, body, contentType: MERGE })
-      .then(
-        () => undefined,
-        (error: unknown) =>
-          isConflict(error) ? `a change of node ${name}` : Promise.reject(error as Error),
-      );
+    const { resourceVersion } = node.metadata;
+    try {
+      await nodes.patch(name, { metadata: { resourceVersion }, spec: change(node.spec ?? {}) });
+      return undefined;
+    } catch (error) {
+      if (!isConflict(error)) throw error;
+      return `a change of node ${name}`;
+    }
   });
 }
 
@@ -72,171 +102,167 @@ const markPending = (reboots: Reboots, name: string, isPending: boolean): Promis
     ],
   }));
 
-const podsOf = async (client: Client, workload: string): Promise<readonly Pod[]> =>
-  (await items<Pod>(client, `/api/v1/namespaces/${workload.split('/')[0]}/pods`)).filter(
-    (pod) => workloadOf(pod) === workload,
-  );
+const listPods = async ({ api }: Client, workload: Workload): Promise<readonly Pod[]> =>
+  (await api.pods(workload.namespace).list(OWN_ZONE)).filter((pod) => belongsTo(pod, workload));
 
 /** Resolves with whether it has started a rollout instead of evicting the pod. */
-async function surge(client: Client, workload: string): Promise<boolean> {
-  const [namespace, kind, name] = workload.split('/');
-  const path = `/apis/apps/v1/namespaces/${namespace}/deployments/${name}`;
-  if (kind !== 'Deployment' || !needsSurge(await client.json<Deployment>({ path }))) return false;
-  const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
-  await client.json({
-    method: 'PATCH',
-    path,
-    body: { spec: { template: { metadata: { annotations } } } },
-    contentType: MERGE,
-  });
+async function surge(
+  { api, clock }: Client,
+  { namespace, kind, name }: Workload,
+): Promise<boolean> {
+  const deployments = api.deployments(namespace);
+  if (kind !== 'Deployment' || !needsSurge(await deployments.get(name))) return false;
+  const annotations = {
+    'kubectl.kubernetes.io/restartedAt': new Date(clock.wallMs()).toISOString(),
+  };
+  await deployments.patch(name, { spec: { template: { metadata: { annotations } } } });
   return true;
 }
 
-function evict(
-  { client, until }: Reboots,
-  { metadata: { namespace, name, uid } = {} }: Pod,
+function evict(reboots: Reboots, { metadata }: Pod): Promise<void> {
+  const { client } = reboots;
+  return step(reboots, async () => {
+    try {
+      await client.api.evictPod(metadata, { preconditions: { uid: metadata.uid } });
+      return undefined;
+    } catch (error) {
+      if (isNotFound(error) || isConflict(error)) return undefined;
+      const { status, message } = asFailure(error);
+      if (status?.code !== 429) throw error;
+      const obstacle = `pod ${metadata.namespace}/${metadata.name}: ${message}`;
+      client.note(`${obstacle}; retrying`);
+      return obstacle;
+    }
+  });
+}
+
+/** With `mayStay`, the pod need not be gone if its replacement fits on no other machine. */
+function awaitReplacement(
+  reboots: Reboots,
+  { workload, readyBefore }: Relocation,
+  pod: Pod,
+  { mayStay }: { readonly mayStay: boolean },
 ): Promise<void> {
-  const body = {
-    apiVersion: 'policy/v1',
-    kind: 'Eviction',
-    metadata: { namespace, name },
-    deleteOptions: { preconditions: { uid } },
-  };
-  return until(() =>
-    client
-      .json({ method: 'POST', path: `/api/v1/namespaces/${namespace}/pods/${name}/eviction`, body })
-      .then(
-        () => undefined,
-        (error: unknown) => {
-          const { status, message } = asFailure(error);
-          if (isNotFound(error) || isConflict(error)) return undefined;
-          if (status?.code !== 429) throw error;
-          client.note(`pod ${namespace}/${name}: ${message}; retrying`);
-          return `pod ${namespace}/${name}: ${message}`;
-        },
-      ),
-  );
+  const { client } = reboots;
+  const settledMs = client.clock.monotonicMs() + SETTLE_MS;
+  return step(reboots, async () => {
+    const pods = await listPods(client, workload);
+    const isGone = !pods.some(({ metadata }) => metadata.uid === pod.metadata.uid);
+    if (waitsForMachine(pods) && (mayStay || isGone)) return undefined;
+    if (isGone && hasRecovered(pods, readyBefore, client.clock.monotonicMs() > settledMs))
+      return undefined;
+    return `the replacement of pod ${pod.metadata.name} of ${workloadId(workload)} is not ready`;
+  });
 }
 
 /** One pod at a time, each after the replacement of the one before is ready. */
-async function moveWorkload(
-  reboots: Reboots,
-  workload: string,
-  going: readonly Pod[],
-  had: number,
-): Promise<void> {
-  const { client, until } = reboots;
-  const moved = (pod: Pod, mayStay: boolean): Promise<void> => {
-    const startMs = performance.now();
-    return until(async () => {
-      const pods = await podsOf(client, workload);
-      const isThere = pods.some(({ metadata }) => metadata?.uid === pod.metadata?.uid);
-      if (waitsForMachine(pods) && (mayStay || !isThere)) return undefined;
-      return !isThere && hasRecovered(pods, had, performance.now() - startMs > SETTLE_MS)
-        ? undefined
-        : `the replacement of pod ${pod.metadata?.name} of ${workload} is not ready`;
-    });
-  };
-  if (had > 0 && (await surge(client, workload))) await moved(going[0]!, true);
-  for (const pod of going) {
+async function moveWorkload(reboots: Reboots, relocation: Relocation): Promise<void> {
+  const { workload, pods, readyBefore } = relocation;
+  const [first] = pods;
+  const isSurging = readyBefore > 0 && (await surge(reboots.client, workload));
+  if (isSurging && first !== undefined)
+    await awaitReplacement(reboots, relocation, first, { mayStay: true });
+  for (const pod of pods) {
     await evict(reboots, pod);
-    await moved(pod, false);
+    await awaitReplacement(reboots, relocation, pod, { mayStay: false });
+  }
+}
+
+async function readRebootStatus({ api }: Client, name: string): Promise<RebootObject['status']> {
+  const machine = (await api.reboots.list(OWN_ZONE)).find(({ metadata }) => metadata.name === name);
+  if (machine === undefined) throw refused(`${name} is no longer a member.`);
+  return machine.status;
+}
+
+/** The response to the request may be lost with the peer that reboots, so the id of the boot decides. */
+function reboot(reboots: Reboots, name: string, oldBoot: string | undefined): Promise<void> {
+  const { client } = reboots;
+  return step(reboots, async () => {
+    const { boot, obstacle, isAlive } = await readRebootStatus(client, name);
+    if (boot === oldBoot && obstacle === undefined) {
+      await client.api.reboots.create({ metadata: { name } }).catch((error: unknown) => {
+        if (!isConflict(error)) throw error;
+      });
+    }
+    return isAlive && boot !== oldBoot ? undefined : `${name} has not come back from its reboot`;
+  });
+}
+
+function isBackInService(node: Stored<'Node'> | undefined): boolean {
+  if (node?.spec?.taints?.some(({ key }) => key === SHUTDOWN_TAINT)) return false;
+  return (
+    node?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ===
+    true
+  );
+}
+
+async function awaitRecovery(
+  reboots: Reboots,
+  name: string,
+  relocations: readonly Relocation[],
+): Promise<void> {
+  const { client } = reboots;
+  const settledMs = client.clock.monotonicMs() + SETTLE_MS;
+  for (const { workload, readyBefore } of relocations) {
+    await step(reboots, async () => {
+      const pods = await listPods(client, workload);
+      if (hasRecovered(pods, readyBefore, client.clock.monotonicMs() > settledMs)) return undefined;
+      return `${workloadId(workload)} has fewer ready pods than before the reboot of ${name}`;
+    });
   }
 }
 
 async function rebootMachine(reboots: Reboots, name: string, isAlone: boolean): Promise<void> {
-  const { client, until, progress } = reboots;
-  const stateOf = async (): Promise<RebootObject['status']> =>
-    (await items<RebootObject>(client, REBOOTS_PATH)).find(({ metadata }) => metadata.name === name)
-      ?.status ?? Promise.reject(refused(`${name} is no longer a member.`));
-  await until(async () => {
-    const { obstacle } = await stateOf();
-    if (obstacle !== undefined) client.note(`${name}: waiting, because ${obstacle}`);
-    return obstacle && `${name} cannot be rebooted, because ${obstacle}`;
+  const { client, terminal } = reboots;
+  const { nodes } = client.api;
+  await step(reboots, async () => {
+    const { obstacle } = await readRebootStatus(client, name);
+    if (obstacle === undefined) return undefined;
+    client.note(`${name}: waiting, because ${obstacle}`);
+    return `${name} cannot be rebooted, because ${obstacle}`;
   });
-  const { boot } = await stateOf();
-  const node = await readNode(client, name);
-  const cordons = node !== undefined && node.spec?.unschedulable !== true && !isAlone;
-  const pods = await items<Pod>(client, '/api/v1/pods');
-  const going = podsToMove(pods, name);
-  const had = readyCounts(pods);
+  const { boot } = await readRebootStatus(client, name);
+  const node = await nodes.find(name);
+  const isWitness = node === undefined;
+  const cordons = !isWitness && node.spec?.unschedulable !== true && !isAlone;
+  const pods = await client.api.pods('').list(OWN_ZONE);
+  const relocations = [...podsToMove(pods, name).values()].map((group) => ({
+    ...group,
+    readyBefore: readyCount(pods, group.workload),
+  }));
   if (cordons) await changeNode(reboots, name, () => ({ unschedulable: true }));
   try {
-    if (!isAlone && going.size > 0) {
-      progress(
-        `${name}: moving the pods of ${[...going.keys()].map((id) => id.replace(/\/\w+\//, '/')).join(', ')}`,
-      );
-      await Promise.all(
-        [...going].map(([workload, its]) =>
-          moveWorkload(reboots, workload, its, had.get(workload) ?? 0),
-        ),
-      );
+    if (!isAlone && relocations.length > 0) {
+      const names = relocations.map(({ workload }) => `${workload.namespace}/${workload.name}`);
+      terminal.err(`${name}: moving the pods of ${names.join(', ')}\n`);
+      await Promise.all(relocations.map((relocation) => moveWorkload(reboots, relocation)));
     }
-    progress(`${name}: rebooting`);
-    // The response may be lost with the peer that reboots, so the state decides.
-    await until(async () => {
-      const now = await stateOf();
-      if (now.boot === boot && now.obstacle === undefined)
-        await client
-          .json({ method: 'POST', path: REBOOTS_PATH, body: { metadata: { name } } })
-          .catch((error: unknown) => isConflict(error) || Promise.reject(error as Error));
-      return now.isAlive && now.boot !== boot
-        ? undefined
-        : `${name} has not come back from its reboot`;
-    });
-    await until(async () => {
-      const { spec, status } = (await readNode(client, name)) ?? {};
-      const isReady = status?.conditions?.some(
-        ({ type, status: is }) => type === 'Ready' && is === 'True',
-      );
-      return node === undefined ||
-        (isReady && !spec?.taints?.some(({ key }) => key === SHUTDOWN_TAINT))
-        ? undefined
-        : `node ${name} is not ready`;
+    terminal.err(`${name}: rebooting\n`);
+    await reboot(reboots, name, boot);
+    await step(reboots, async () => {
+      const rebooted = await nodes.find(name);
+      return isWitness || isBackInService(rebooted) ? undefined : `node ${name} is not ready`;
     });
   } finally {
-    if (cordons) await changeNode(reboots, name, () => ({ unschedulable: null }));
+    if (cordons)
+      await undo(reboots, (cleanup) => changeNode(cleanup, name, () => ({ unschedulable: null })));
   }
   await markPending(reboots, name, false);
-  const startMs = performance.now();
-  for (const workload of going.keys()) {
-    await until(async () =>
-      hasRecovered(
-        await podsOf(client, workload),
-        had.get(workload) ?? 0,
-        performance.now() - startMs > SETTLE_MS,
-      )
-        ? undefined
-        : `${workload} has fewer ready pods than before the reboot of ${name}`,
-    );
-  }
+  await awaitRecovery(reboots, name, relocations);
 }
 
-export async function rebootMachines({
-  args,
-  terminal,
-  session,
-  command,
-}: Invocation): Promise<void> {
-  const seconds = parseSeconds(args.text('timeout') ?? '15m');
-  if (!seconds)
-    throw wrongUsage(
-      `--timeout ${JSON.stringify(args.text('timeout'))} is not a time such as 15m.`,
-      command.name,
-    );
-  const { client } = await session();
-  await assertAdministrator(client, 'reboot machines');
-  const all = await items<RebootObject>(client, REBOOTS_PATH);
-  const unknown = args.positionals.find(
-    (name) => !all.some(({ metadata }) => metadata.name === name),
-  );
+/** The machines in the order in which they are best rebooted. Throws unless all of them may be rebooted now. */
+async function chooseMachines(
+  { api }: Client,
+  names: readonly string[],
+): Promise<readonly string[]> {
+  const all = await api.reboots.list(OWN_ZONE);
+  const unknown = names.find((name) => !all.some(({ metadata }) => metadata.name === name));
   if (unknown !== undefined)
     throw refused(
       `There is no peer ${JSON.stringify(unknown)}. Give a name from \`skein peers\`, not a destination of SSH.`,
     );
-  const chosen = all.filter(
-    ({ metadata }) => args.positionals.length === 0 || args.positionals.includes(metadata.name),
-  );
+  const chosen = all.filter(({ metadata }) => names.length === 0 || names.includes(metadata.name));
   const blocked = chosen.filter(({ status }) => status.obstacle !== undefined);
   if (blocked.length > 0)
     throw refused(
@@ -249,23 +275,29 @@ export async function rebootMachines({
         ...(blocked.length < chosen.length ? ['Name the machines that can.'] : []),
       ].join('\n'),
     );
-  // After Ctrl-C, cordons and taints are still taken back.
-  const reboots: Reboots = {
-    client,
-    until: (check) => pollUntil(terminal, seconds * 1_000, check),
-    progress: (text) => terminal.err(`${text}\n`),
-  };
-  const pending = chosen.map(({ metadata }) => metadata.name);
-  const isAlone = (await items<Node>(client, '/api/v1/nodes')).length === 1;
+  return chosen.map(({ metadata }) => metadata.name);
+}
+
+export async function rebootMachines(
+  context: OperationContext,
+  { names, stepTimeoutMs }: RebootOptions,
+): Promise<void> {
+  const { client, terminal } = context;
+  await assertAdministrator(client, 'reboot machines');
+  const chosen = await chooseMachines(client, names);
+  const reboots = { ...context, stepTimeoutMs, signal: terminal.interrupted };
+  const isAlone = (await client.api.nodes.list(OWN_ZONE)).length === 1;
+  const pending = [...chosen];
   try {
-    for (const name of pending.slice(1)) await markPending(reboots, name, true);
-    while (pending.length > 0) {
-      await rebootMachine(reboots, pending[0]!, isAlone);
-      terminal.out(`${pending.shift()} rebooted\n`);
+    for (const name of chosen.slice(1)) await markPending(reboots, name, true);
+    for (const name of chosen) {
+      await rebootMachine(reboots, name, isAlone);
+      pending.shift();
+      terminal.out(`${name} rebooted\n`);
     }
   } finally {
     if (pending.length > 0)
       terminal.err(`To continue, run: skein machines reboot ${pending.join(' ')}\n`);
-    for (const name of pending) await markPending(reboots, name, false);
+    for (const name of pending) await undo(reboots, (cleanup) => markPending(cleanup, name, false));
   }
 }

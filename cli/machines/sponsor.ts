@@ -3,7 +3,7 @@
 import type { Client } from '../client/client.ts';
 import { OWN_SKEIN } from './inspection.ts';
 import { quote, type Remote } from './ssh.ts';
-import type { PeerObject } from '../../actors/index.ts';
+import type { PeerObject, NewTokenStatus } from '../../actors/index.ts';
 
 /** Packages are installed before a token is created, so it is used at once. */
 const TOKEN_TTL_SECONDS = 900;
@@ -16,7 +16,7 @@ export interface Sponsor {
 }
 
 const present = ({ items }: { readonly items: readonly PeerObject[] }): readonly PeerObject[] =>
-  items.filter(({ status }) => status?.state !== 'left' && status?.state !== 'removed');
+  items.filter(({ status }) => status.state !== 'left' && status.state !== 'removed');
 
 export const apiSponsor = (client: Client): Sponsor => ({
   members: async () => present(await client.api.peers.listing({ isOfOwnZone: true })),
@@ -25,10 +25,8 @@ export const apiSponsor = (client: Client): Sponsor => ({
       ttlSeconds: TOKEN_TTL_SECONDS,
       ...(newZone === undefined ? { admin: true, uses: 1 } : { newZone }),
     };
-    const { status } = await client.json<{ readonly status: { readonly token: string } }>({
-      method: 'POST',
-      path: '/apis/skein.dev/v1/jointokens',
-      body: { apiVersion: 'skein.dev/v1', kind: 'JoinToken', spec },
+    const { status } = await client.api.joinTokens.create<{ readonly status: NewTokenStatus }>({
+      spec,
     });
     return status.token;
   },
@@ -47,5 +45,3 @@ export const sshSponsor = ({ run }: Remote): Sponsor => ({
       .at(-1)!;
   },
 });
-
-export const peerIdOf = ({ spec }: PeerObject): string => String(spec?.['peerId']);

@@ -1,51 +1,49 @@
 // Upgrades a zone from machine to machine over SSH, for peers of releases that cannot upgrade themselves.
 
-import type { Client } from '../client/client.ts';
 import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
-import type { Terminal } from '../shell/terminal.ts';
 import { removeUpload, sendRelease } from './inspection.ts';
-import { inspectAll, progressOf } from './machine-list.ts';
-import { pollUntil } from './polling.ts';
+import { inspectAll, progressPrinter } from './machine-list.ts';
 import type { Release } from './releases.ts';
-import { apiSponsor, peerIdOf } from './sponsor.ts';
+import { apiSponsor } from './sponsor.ts';
 import { openConnections } from './ssh.ts';
 import type { PeerObject } from '../../actors/index.ts';
+import type { OperationContext } from '../client/session.ts';
+import { waitFor } from '../client/waiting.ts';
 
 const RETURN_TIMEOUT_MS = 300_000;
+const RETURN_INTERVAL_MS = 1_000;
 
-function destinationOf(pattern: string, { metadata, status }: PeerObject): string {
-  const { publicApi, api = '' } = status as { readonly publicApi?: string; readonly api?: string };
+function sshDestination(pattern: string, { metadata, status }: PeerObject): string {
+  const { publicApi, api = '' } = status;
   const address = URL.canParse(publicApi ?? api)
     ? new URL(publicApi ?? api).hostname.replaceAll(/[[\]]/g, '')
     : '';
-  return pattern.replaceAll('{name}', metadata?.name ?? '').replaceAll('{address}', address);
+  return pattern.replaceAll('{name}', metadata.name).replaceAll('{address}', address);
 }
+
+const absenceText = (names: readonly string[]): string =>
+  `${names.join(', ')} must be alive: start it, or run \`skein peers remove\`.`;
 
 /** One machine at a time, and the leader last. All must be up, so that no restart costs the quorum. */
 export async function upgradeOverSsh(
-  client: Client,
+  { client, terminal }: OperationContext,
   releases: readonly Release[],
   pattern: string,
-  terminal: Terminal,
 ): Promise<void> {
   const { members } = apiSponsor(client);
-  const absent = async (): Promise<string | undefined> => {
-    const names = (await members())
-      .filter(({ status }) => status?.state !== 'alive')
-      .map(({ metadata }) => metadata?.name);
-    return names.length === 0
-      ? undefined
-      : `${names.join(', ')} must be alive: start it, or run \`skein peers remove\`.`;
-  };
-  const obstacle = await absent();
-  if (obstacle !== undefined) throw refused(obstacle);
+  const absentPeers = async (): Promise<readonly string[]> =>
+    (await members())
+      .filter(({ status }) => status.state !== 'alive')
+      .map(({ metadata }) => metadata.name);
+  const absent = await absentPeers();
+  if (absent.length > 0) throw refused(absenceText(absent));
   const peers = (await members()).toSorted(
-    (a, b) => Number(a.status?.role === 'leader') - Number(b.status?.role === 'leader'),
+    (a, b) => Number(a.status.role === 'leader') - Number(b.status.role === 'leader'),
   );
   const connections = openConnections(terminal);
   try {
     const machines = await inspectAll(
-      peers.map((peer) => destinationOf(pattern, peer)),
+      peers.map((peer) => sshDestination(pattern, peer)),
       connections,
       terminal,
     ).catch((error: unknown) => {
@@ -58,9 +56,10 @@ export async function upgradeOverSsh(
     const steps = machines.map((machine, at) => {
       const release = releases.find(({ architecture }) => architecture === machine.architecture);
       const { destination } = machine.remote;
-      if (machine.peer?.peer !== peerIdOf(peers[at]!))
+      const peer = peers[at];
+      if (machine.peer === undefined || machine.peer.peer !== peer?.spec.peerId)
         throw refused(
-          `${destination} does not run the peer ${peers[at]!.metadata?.name} as a service. Nothing was changed.`,
+          `${destination} does not run the peer ${peer?.metadata.name} as a service. Nothing was changed.`,
         );
       if (release === undefined)
         throw refused(
@@ -71,7 +70,7 @@ export async function upgradeOverSsh(
     for (const { machine, release } of steps.filter(
       (step) => step.machine.digest !== step.release.digest,
     )) {
-      const progress = progressOf(machine, terminal);
+      const progress = progressPrinter(machine, terminal);
       const program = await sendRelease(machine, release, progress);
       progress('installing');
       try {
@@ -83,7 +82,13 @@ export async function upgradeOverSsh(
       } finally {
         await removeUpload(machine);
       }
-      await pollUntil(terminal, RETURN_TIMEOUT_MS, absent);
+      await waitFor(client, terminal.interrupted, absentPeers, {
+        until: (names) => names.length === 0,
+        timeoutMs: RETURN_TIMEOUT_MS,
+        timeoutText: (names) => `Timed out: ${absenceText(names)}`,
+        intervalMs: RETURN_INTERVAL_MS,
+        expectsRestarts: true,
+      });
       progress('done');
     }
   } finally {

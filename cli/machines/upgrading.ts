@@ -1,49 +1,50 @@
 // Upgrades zones: uploads the releases, and follows the rollout that each zone carries out itself.
 
-import type { RolloutObject } from '../../actors/index.ts';
+import type {
+  RolloutObject,
+  ReleaseChunk,
+  ReleaseUpload,
+  UpgradeObject,
+} from '../../actors/index.ts';
 import { assertAdministrator } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
-import {
-  ROLLOUT_PATH,
-  ROLLOUTS_PATH,
-  rolloutText,
-  UPGRADES_PATH,
-  upgradeText,
-  type Upgrade,
-} from './commands/upgrade.ts';
-import type { Invocation } from '../shell/command.ts';
-import { CommandFailure, isNotFound, refused } from '../shell/failure.ts';
+import { CommandFailure, refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { upgradeOverSsh } from './upgrading-over-ssh.ts';
-import { pollUntil } from './polling.ts';
-import { digestOf, readArchives, type Release } from './releases.ts';
+import { digestOf, type Release } from './releases.ts';
+import { CURRENT_ROLLOUT } from '../client/api/machine-resources.ts';
+import type { OperationContext, Session } from '../client/session.ts';
+import { rolloutText, upgradeText } from './upgrade-text.ts';
+import { waitFor } from '../client/waiting.ts';
 
 const CHUNK_BYTES = 2 << 20;
 /** From this format level on, peers upgrade themselves. */
 const MAINTENANCE_LEVEL = 4;
 const DIAGNOSIS_TIMEOUT_MS = 15_000;
+const UPLOAD_TIMEOUT_MS = 300_000;
+const ROLLOUT_INTERVAL_MS = 1_000;
+
+export interface UpgradeOptions {
+  /** One for each architecture, all of one version. */
+  readonly releases: readonly Release[];
+  /** The destination, with `{name}` or `{address}`. With it, all zones are upgraded over SSH. */
+  readonly sshPattern: string | undefined;
+  /** Gets the failure of a zone that has left peers out, after which the next zone continues. */
+  readonly report: (failure: CommandFailure) => void;
+}
 
 interface ZoneClient {
   readonly zone: string;
   readonly client: Client;
 }
 
-const readUpgrade = (client: Client): Promise<Upgrade> =>
-  client.json({ path: `${UPGRADES_PATH}/self` });
+const readUpgrade = (client: Client): Promise<UpgradeObject> => client.api.upgrades.get('self');
 
 async function upload(client: Client, { compressed }: Release, blob: string): Promise<void> {
-  const send = async (
-    spec: object,
-  ): Promise<{ readonly isComplete: boolean; readonly receivedBytes: number }> => {
-    const body = { apiVersion: 'skein.dev/v1', kind: 'ReleaseUpload', spec: { blob, ...spec } };
-    return (
-      await client.json<{ readonly status: Awaited<ReturnType<typeof send>> }>({
-        method: 'POST',
-        path: '/apis/skein.dev/v1/releaseuploads',
-        body,
-        timeoutMs: 300_000,
-      })
-    ).status;
+  const send = async (chunk: Omit<ReleaseChunk, 'blob'>): Promise<ReleaseUpload['status']> => {
+    const spec = { blob, ...chunk };
+    return (await client.api.releaseUploads.create({ spec }, { timeoutMs: UPLOAD_TIMEOUT_MS }))
+      .status;
   };
   for (let status = await send({}); !status.isComplete;) {
     const offset = status.receivedBytes;
@@ -56,85 +57,77 @@ async function upload(client: Client, { compressed }: Release, blob: string): Pr
   }
 }
 
-async function followRollout(
-  client: Client,
-  id: string,
-  terminal: Terminal,
-): Promise<RolloutObject> {
-  const said = new Map<string, string>();
-  const say = (about: string, text: string): void => {
-    if (said.get(about) !== text) terminal.err(`${about}: ${text}\n`);
-    said.set(about, text);
+/** Prints each change of a peer's state until the rollout has ended. */
+function followRollout({ client, terminal }: OperationContext, id: string): Promise<RolloutObject> {
+  const printed = new Map<string, string>();
+  const printChange = (subject: string, text: string): void => {
+    if (printed.get(subject) !== text) terminal.err(`${subject}: ${text}\n`);
+    printed.set(subject, text);
   };
-  let rollout!: RolloutObject;
-  await pollUntil(terminal, Infinity, async () => {
-    rollout = await client
-      .json<RolloutObject>({ path: ROLLOUT_PATH })
-      .catch((error: unknown) =>
-        Promise.reject(
-          isNotFound(error) ? refused('The upgrade was cancelled.') : (error as Error),
-        ),
-      );
+  const read = async (): Promise<RolloutObject> => {
+    const rollout = await client.api.upgradeRollouts.find(CURRENT_ROLLOUT);
+    if (rollout === undefined) throw refused('The upgrade was cancelled.');
     const { state, message, peers } = rollout.status;
     if (rollout.status.id !== id)
       throw refused(`${rollout.status.by} has started another upgrade.`);
     for (const peer of peers) {
       // A peer that has just restarted does not know the others' reports yet.
-      if (said.get(peer.name) === 'done') continue;
-      if (peer.state === 'installing' || peer.state === 'done') say(peer.name, peer.state);
-      else if (peer.state === 'waiting' && peer.why !== undefined) say(peer.name, peer.why);
+      if (printed.get(peer.name) === 'done') continue;
+      if (peer.state === 'installing' || peer.state === 'done') printChange(peer.name, peer.state);
+      else if (peer.state === 'waiting' && peer.why !== undefined) printChange(peer.name, peer.why);
     }
-    if (state !== 'stopped' && message !== undefined) say('waiting', message);
-    return state === 'running' || state === 'queued' ? 'the upgrade' : undefined;
+    if (state !== 'stopped' && message !== undefined) printChange('waiting', message);
+    return rollout;
+  };
+  return waitFor(client, terminal.interrupted, read, {
+    until: ({ status }) => status.state !== 'running' && status.state !== 'queued',
+    intervalMs: ROLLOUT_INTERVAL_MS,
+    expectsRestarts: true,
   });
-  return rollout;
 }
 
 /** Resolves with the id of the upgrade. */
 async function startRollout(
-  client: Client,
+  { client, terminal }: OperationContext,
   releases: readonly Release[],
   after: { readonly zone: string; readonly id: string } | undefined,
-  terminal: Terminal,
 ): Promise<string> {
-  const spec = {
-    version: releases[0]!.version,
-    releases: releases.map(({ architecture, digest, compressed }) => ({
-      architecture,
-      digest,
-      blob: digestOf(compressed),
-    })),
-    after,
-  };
-  for (const [at, release] of releases.entries()) {
-    terminal.err(`Uploading Skein ${release.version} for ${release.architecture}\n`);
-    await upload(client, release, spec.releases[at]!.blob);
+  const uploaded: object[] = [];
+  for (const release of releases) {
+    const { version, architecture, digest, compressed } = release;
+    const blob = digestOf(compressed);
+    terminal.err(`Uploading Skein ${version} for ${architecture}\n`);
+    await upload(client, release, blob);
+    uploaded.push({ architecture, digest, blob });
   }
-  const body = { apiVersion: 'skein.dev/v1', kind: 'UpgradeRollout', spec };
-  return (await client.json<RolloutObject>({ method: 'POST', path: ROLLOUTS_PATH, body })).status
-    .id;
+  const spec = { version: releases[0]?.version, releases: uploaded, after };
+  return (await client.api.upgradeRollouts.create({ spec })).status.id;
 }
 
 /** Each zone gets its plan now, and waits for the zone before it. */
 async function upgradeByRollouts(
   zones: readonly ZoneClient[],
-  releases: readonly Release[],
-  { terminal, report }: Invocation,
+  terminal: Terminal,
+  { releases, report }: UpgradeOptions,
 ): Promise<void> {
-  const started: { readonly zone: string; readonly id: string }[] = [];
-  for (const { zone, client } of zones)
-    started.push({ zone, id: await startRollout(client, releases, started.at(-1), terminal) });
+  const started: (ZoneClient & { readonly id: string })[] = [];
+  for (const { zone, client } of zones) {
+    const previous = started.at(-1);
+    const after = previous && { zone: previous.zone, id: previous.id };
+    started.push({ zone, client, id: await startRollout({ client, terminal }, releases, after) });
+  }
   terminal.err(
     'The upgrade continues even if you end this command. `skein upgrade` shows its progress.\n',
   );
-  for (const [at, { zone, client }] of zones.entries()) {
+  for (const [at, { zone, client, id }] of started.entries()) {
     if (zones.length > 1) terminal.err(`Zone ${zone}\n`);
-    const rollout = await followRollout(client, started[at]!.id, terminal);
+    const rollout = await followRollout({ client, terminal }, id);
     const text = rolloutText(rollout);
     if (rollout.status.state === 'stopped') {
-      const later = zones.slice(at + 1);
       await Promise.allSettled(
-        later.map((one) => one.client.json({ method: 'DELETE', path: ROLLOUT_PATH })),
+        zones
+          .slice(at + 1)
+          .map((later) => later.client.api.upgradeRollouts.delete(CURRENT_ROLLOUT)),
       );
       throw refused(text.trimEnd());
     }
@@ -161,36 +154,37 @@ async function warnOfTunnels(client: Client, terminal: Terminal): Promise<void> 
     );
 }
 
-const upgradesItself = (client: Client): Promise<boolean> =>
-  readUpgrade(client).then(
-    ({ status }) => status.level >= MAINTENANCE_LEVEL,
-    (error: unknown) => !isNotFound(error) && Promise.reject(error as Error),
-  );
+async function upgradesItself(client: Client): Promise<boolean> {
+  const upgrade = await client.api.upgrades.find('self');
+  return upgrade !== undefined && upgrade.status.level >= MAINTENANCE_LEVEL;
+}
 
-export async function applyUpgrade(invocation: Invocation): Promise<void> {
-  const { args, terminal, session } = invocation;
-  const releases = await readArchives(args.positionals, terminal);
-  const opened = await session();
+export async function applyUpgrade(
+  session: Session,
+  terminal: Terminal,
+  options: UpgradeOptions,
+): Promise<void> {
+  const { releases, sshPattern } = options;
   // No zone is changed unless all can be reached.
-  const zones = (opened.parts ?? [{ zone: '', client: opened.client }]).map(
+  const zones = (session.parts ?? [{ zone: '', client: session.client }]).map(
     ({ zone, client }): ZoneClient => {
       if (client instanceof CommandFailure) throw client;
       return { zone, client };
     },
   );
   const byRollout: ZoneClient[] = [];
-  for (const one of zones) {
-    await assertAdministrator(
-      one.client,
-      `upgrade ${zones.length > 1 ? `zone ${one.zone}` : 'machines'}`,
-    );
-    await warnOfTunnels(one.client, terminal);
-    if (args.text('ssh') === undefined && (await upgradesItself(one.client))) byRollout.push(one);
+  const overSsh: ZoneClient[] = [];
+  for (const { zone, client } of zones) {
+    await assertAdministrator(client, `upgrade ${zones.length > 1 ? `zone ${zone}` : 'machines'}`);
+    await warnOfTunnels(client, terminal);
+    if (sshPattern === undefined && (await upgradesItself(client)))
+      byRollout.push({ zone, client });
+    else overSsh.push({ zone, client });
   }
-  for (const { zone, client } of zones.filter((one) => !byRollout.includes(one))) {
+  for (const { zone, client } of overSsh) {
     if (zones.length > 1) terminal.err(`Zone ${zone}\n`);
-    await upgradeOverSsh(client, releases, args.text('ssh') ?? 'root@{address}', terminal);
+    await upgradeOverSsh({ client, terminal }, releases, sshPattern ?? 'root@{address}');
     terminal.out(upgradeText(await readUpgrade(client)));
   }
-  if (byRollout.length > 0) await upgradeByRollouts(byRollout, releases, invocation);
+  if (byRollout.length > 0) await upgradeByRollouts(byRollout, terminal, options);
 }

@@ -1,9 +1,10 @@
 // What `skein upgrade` prints.
 
 import assert from 'node:assert/strict';
-import { upgradeText, type Upgrade } from '../../cli/machines/commands/upgrade.ts';
+import type { UpgradeObject } from '../../actors/index.ts';
+import { upgradeText } from '../../cli/machines/upgrade-text.ts';
 
-const status: Upgrade['status'] = {
+const status: UpgradeObject['status'] = {
   level: 1,
   newest: 2,
   peers: [

@@ -20,8 +20,15 @@ import type { Feature } from '../feature.ts';
 import type { PeerOptions } from '../peer-options.ts';
 import { supervision } from '../supervision.ts';
 import { ok } from '../../../runtime/index.ts';
-import { zoneSettings } from '../../resources/zone-settings.ts';
+import { zoneSettings, type SettingsObject } from '../../resources/zone-settings.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
+
+const showEvictionPolicy = (store: Pick<Store, 'view'>) => ({
+  spec: evictionPolicy(store.view),
+  status: { awaitsUpgrade: !hasLevelFeature(store.view, 'eviction-policy') },
+});
+
+export type EvictionPolicyObject = SettingsObject<ReturnType<typeof showEvictionPolicy>>;
 
 /** The zone's eviction policy as an API resource: a single object named `zone`. */
 const evictionPolicies = (store: Pick<Store, 'view' | 'transact'>): ExtraResource =>
@@ -36,10 +43,7 @@ const evictionPolicies = (store: Pick<Store, 'view' | 'transact'>): ExtraResourc
     record: evictionPolicyRecord,
     feature: 'eviction-policy',
     spec: evictionPolicyChange,
-    show: () => ({
-      spec: evictionPolicy(store.view),
-      status: { awaitsUpgrade: !hasLevelFeature(store.view, 'eviction-policy') },
-    }),
+    show: () => showEvictionPolicy(store),
     change: (change) => ok(changedPolicy(evictionPolicy(store.view), change)),
   });
 

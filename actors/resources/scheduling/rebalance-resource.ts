@@ -13,7 +13,7 @@ import {
   REBALANCES,
   settingKey,
 } from '../../zone/scheduling/rebalance/setting.ts';
-import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 
 const NAME = 'zone';
 const kind = 'Rebalance';
@@ -25,34 +25,39 @@ export interface RebalanceResourceDependencies extends CandidateDependencies {
   readonly clock: Clock;
 }
 
+function rebalanceObject(ports: RebalanceResourceDependencies) {
+  const { store, clock } = ports;
+  const { view, pods } = movablePods(ports, clock.wallMs());
+  const { moves, isWhole } = planMoves(view, pods, LIMITS);
+  return {
+    kind,
+    apiVersion,
+    metadata: { name: NAME },
+    spec: { enabled: isRebalanced(store.view) },
+    status: {
+      planned: moves.map(({ pod, from, to, why }) => ({
+        namespace: pod.metadata.namespace,
+        pod: pod.metadata.name,
+        from,
+        to,
+        why,
+      })),
+      /** False if there may be more moves than are listed. */
+      complete: isWhole,
+      done: pastMoves(store.view).map(({ atMs, kind: owner, name, ...move }) => ({
+        time: timeText(atMs),
+        owner: `${owner}/${name}`,
+        ...move,
+      })),
+    },
+  };
+}
+
+export type RebalanceObject = BuiltBy<typeof rebalanceObject>;
+
 export function rebalances(ports: RebalanceResourceDependencies): ExtraResource {
   const { store, clock } = ports;
-  const object = (): object => {
-    const { view, pods } = movablePods(ports, clock.wallMs());
-    const { moves, isWhole } = planMoves(view, pods, LIMITS);
-    return {
-      kind,
-      apiVersion,
-      metadata: { name: NAME },
-      spec: { enabled: isRebalanced(store.view) },
-      status: {
-        planned: moves.map(({ pod, from, to, why }) => ({
-          namespace: pod.metadata.namespace,
-          pod: pod.metadata.name,
-          from,
-          to,
-          why,
-        })),
-        complete: isWhole,
-        done: pastMoves(store.view).map(({ atMs, kind: owner, name, ...move }) => ({
-          time: timeText(atMs),
-          owner: `${owner}/${name}`,
-          ...move,
-        })),
-      },
-    };
-  };
-
+  const object = (): object => rebalanceObject(ports);
   const set = async ({ behalf }: ExtraRequest, isWanted: boolean) => {
     if (isWanted !== isRebalanced(store.view)) {
       const value = JSON.stringify({ setAtMs: clock.wallMs() });

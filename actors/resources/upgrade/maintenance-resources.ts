@@ -103,6 +103,12 @@ const chunkSpec = z.strictObject({
   isLast: z.boolean().optional(),
 });
 
+export interface ReleaseUpload {
+  readonly status: { readonly isComplete: boolean; readonly receivedBytes: number };
+}
+
+export type ReleaseChunk = z.infer<typeof chunkSpec>;
+
 const uploads = (deps: MaintenanceDependencies): ExtraResource => ({
   plural: 'releaseuploads',
   singular: 'releaseupload',
@@ -124,7 +130,7 @@ const uploads = (deps: MaintenanceDependencies): ExtraResource => ({
     const finished = isLast ? await blobs.finish(blob) : undefined;
     if (finished?.ok === false) return finished;
     const size = await blobs.size(blob);
-    const status = {
+    const status: ReleaseUpload['status'] = {
       isComplete: size !== undefined,
       receivedBytes: size ?? (await blobs.begun(blob)),
     };

@@ -10,7 +10,7 @@ import { inNameOf } from '../../objects/store/object-store.ts';
 import type { PeerRecord } from '../../zone/pki/records.ts';
 import { supportedLevel } from '../../objects/supported-level.ts';
 import { finishing, missingFor, type UpgradingPeer } from './upgrade.ts';
-import { apiVersion, reply } from '../extra-replies.ts';
+import { apiVersion, reply, type BuiltBy } from '../extra-replies.ts';
 
 const BARRIER_MS = 3_500;
 
@@ -21,6 +21,27 @@ export interface UpgradeDependencies {
   readonly members: () => readonly PeerRecord[];
 }
 
+function upgradeObject(level: number, peers: readonly UpgradingPeer[]) {
+  const missing = missingFor(NEWEST_LEVEL, peers);
+  return {
+    kind: 'Upgrade',
+    apiVersion,
+    metadata: { name: 'self' },
+    status: {
+      /** The format level of the cluster, and the newest level that this peer supports. */
+      level,
+      newest: NEWEST_LEVEL,
+      peers,
+      /** The features that finishing the upgrade enables. */
+      brings: LEVELS.slice(level).flatMap<string>(({ brings }) => Object.values(brings)),
+      /** The steps that are still required before the upgrade can be finished. */
+      ...(level < NEWEST_LEVEL && missing !== undefined && { missing }),
+    },
+  };
+}
+
+export type UpgradeObject = BuiltBy<typeof upgradeObject>;
+
 export function upgrades({ store, mesh, members }: UpgradeDependencies): ExtraResource {
   const peers = (): readonly UpgradingPeer[] =>
     members().map(({ peer, name }) => {
@@ -28,22 +49,8 @@ export function upgrades({ store, mesh, members }: UpgradeDependencies): ExtraRe
       const level = supportedLevel(facts);
       return { name, version: facts.version, level, isAlive: status === 'alive' };
     });
-  const show = (): Promise<Result<ExtraReply>> => {
-    const level = levelOf(store.view);
-    const missing = missingFor(NEWEST_LEVEL, peers());
-    return reply({
-      kind: 'Upgrade',
-      apiVersion,
-      metadata: { name: 'self' },
-      status: {
-        level,
-        newest: NEWEST_LEVEL,
-        peers: peers(),
-        brings: LEVELS.slice(level).flatMap(({ brings }) => Object.values(brings)),
-        ...(level < NEWEST_LEVEL && missing !== undefined && { missing }),
-      },
-    });
-  };
+  const show = (): Promise<Result<ExtraReply>> =>
+    reply(upgradeObject(levelOf(store.view), peers()));
   const finish = async (behalf: Behalf): Promise<Result<ExtraReply>> => {
     const current = await store.barrier(BARRIER_MS);
     if (!current.ok) return current;

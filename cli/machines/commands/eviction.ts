@@ -4,21 +4,16 @@
 import type { Command } from '../../shell/command.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { formatValue, outputFormat } from '../../output/object-output.ts';
+import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
+import type { EvictionPolicyObject } from '../../../actors/index.ts';
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
 const NAME = 'eviction';
-const PATH = '/apis/skein.dev/v1/evictionpolicies';
-
-/** An object of kind EvictionPolicy in skein.dev/v1. */
-interface EvictionPolicy {
-  readonly spec: Readonly<Record<string, number>>;
-  readonly status: { readonly awaitsUpgrade: boolean };
-}
 
 interface Setting {
   readonly flag: string;
-  readonly field: string;
+  readonly field: keyof EvictionPolicyObject['spec'];
   readonly help: string;
 }
 
@@ -70,7 +65,7 @@ function parseSetting(setting: Setting, text: string): number {
   throw wrongUsage(`--${setting.flag} takes ${expected}, not "${text}".`, NAME);
 }
 
-function policyText({ spec, status }: EvictionPolicy): string {
+function policyText({ spec, status }: EvictionPolicyObject): string {
   const rows = SETTINGS.map((setting) => [
     setting.flag,
     `${spec[setting.field]}${isDuration(setting) ? 's' : ''}`,
@@ -89,7 +84,10 @@ export const evictionCommand: Command = {
   flags: {
     preset: { value: 'NAME', help: 'start from the values of `default` or `0.2.0`' },
     ...Object.fromEntries(
-      SETTINGS.map((one) => [one.flag, { value: isDuration(one) ? 'TIME' : 'N', help: one.help }]),
+      SETTINGS.map((setting) => [
+        setting.flag,
+        { value: isDuration(setting) ? 'TIME' : 'N', help: setting.help },
+      ]),
     ),
     output: { short: 'o', value: 'FORMAT', help: 'json or yaml' },
   },
@@ -109,14 +107,11 @@ export const evictionCommand: Command = {
       return text === undefined ? [] : [[setting.field, parseSetting(setting, text)] as const];
     });
     const spec = { preset, ...Object.fromEntries(changes) };
-    const body = { apiVersion: 'skein.dev/v1', kind: 'EvictionPolicy', spec };
-    const { client } = await session();
-    const policy = await client.json<EvictionPolicy>(
+    const { evictionPolicies } = (await session()).client.api;
+    const policy =
       preset === undefined && changes.length === 0
-        ? { path: `${PATH}/zone` }
-        : { method: 'POST', path: PATH, body },
-    );
-    if (format === 'json' || format === 'yaml') return terminal.out(formatValue(policy, format));
-    terminal.out(policyText(policy));
+        ? await evictionPolicies.get(ZONE_SETTINGS)
+        : await evictionPolicies.create({ spec });
+    terminal.out(formatResult(policy, format, policyText));
   },
 };

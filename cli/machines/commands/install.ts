@@ -2,15 +2,12 @@
 
 import type { Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { installFlags } from '../service/service-flags.ts';
 import { assertServices } from '../service/systemd.ts';
+import { installSyntax } from '../service/service-flags.ts';
+import { withRestoration } from '../../storage/restore-choice.ts';
 
 export const installCommand: Command = {
-  name: 'install',
-  summary: 'Install a peer as a systemd service, or change its flags',
-  usage: '[ADDRESS --token TOKEN] [--witness] [--restore FILE]',
-  flags: installFlags,
-  asksPeer: false,
+  ...installSyntax,
   examples: [
     'skein install',
     'skein install 192.0.2.7 --token-file token',
@@ -26,7 +23,20 @@ export const installCommand: Command = {
       throw wrongUsage('--passphrase-file needs --restore FILE.', 'install');
     }
     assertServices('install', terminal);
-    const { install } = await import('../service/installation.ts');
-    return install(invocation);
+    const [{ parseInstallation }, { install }, { fillPendingClaims }] = await Promise.all([
+      import('../service/install-flags.ts'),
+      import('../service/installation.ts'),
+      import('../../storage/pending-claims.ts'),
+    ]);
+    const { request, merged } = await parseInstallation(args, terminal);
+    await install(terminal, request, {
+      withRestoration: (options) => withRestoration({ ...invocation, args: merged }, options),
+      fillClaims: (session, file, passphrase) =>
+        fillPendingClaims(
+          { ...invocation, session: () => Promise.resolve(session) },
+          file,
+          passphrase,
+        ),
+    });
   },
 };

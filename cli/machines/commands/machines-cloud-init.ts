@@ -1,40 +1,20 @@
 // `skein machines cloud-init`: prints the user data of an instance template for ephemeral machines.
 
 import { EPHEMERAL_LABEL } from '../../../actors/index.ts';
-import { formatHostPort, parseToken, tokenKey } from '../../../mesh/index.ts';
-import { unwrap } from '../../../runtime/index.ts';
-import type { Client } from '../../client/client.ts';
 import { providerIdOf } from '../host/host-flags.ts';
-import { joinCandidates } from '../add-plan.ts';
-import { apiSponsor } from '../sponsor.ts';
-import { userDataOf, type UserDataInput } from '../user-data.ts';
-import { parseArguments } from '../../shell/arguments.ts';
 import { lifetimeFlag, type Command } from '../../shell/command.ts';
 import { parseSeconds } from '../../shell/durations.ts';
-import { refused, wrongUsage } from '../../shell/failure.ts';
+import { wrongUsage } from '../../shell/failure.ts';
 import type { Arguments } from '../../shell/flags.ts';
-import { installCommand } from './install.ts';
 import { priceOf } from '../../shell/joining-flags.ts';
+import { createUserData } from '../cloud-init.ts';
+import { parsePassedFlags } from '../service/service-flags.ts';
 
 const NAME = 'machines cloud-init';
 const DEFAULT_TTL = '365d';
-const OWN_FLAGS = [
-  'join',
-  'token',
-  'token-file',
-  'zone',
-  'restore',
-  'prepare',
-  'witness',
-  'provider-id',
-  'price',
-];
 
 function installFlags(args: Arguments): readonly string[] {
-  const passed = parseArguments(installCommand, args.rest);
-  const own = OWN_FLAGS.find((flag) => passed.isSet(flag) !== undefined) ?? passed.positionals[0];
-  if (own !== undefined)
-    throw wrongUsage(`After --, give only flags for the service, not ${own}.`, NAME);
+  parsePassedFlags(args.rest, NAME, ['witness', 'provider-id', 'price']);
   const id = args.text('provider-id');
   const price = priceOf(args, NAME);
   if (id === undefined || (id !== 'none' && !id.includes('{{')))
@@ -50,25 +30,6 @@ function installFlags(args: Arguments): readonly string[] {
     ...(args.isSet('allow-metadata') === true ? [] : ['--block-metadata']),
     ...args.rest,
   ];
-}
-
-/** Voters and learners know the token, and are the machines most likely to stay. */
-async function permanentPeers(client: Client): Promise<UserDataInput['peers']> {
-  const members = await apiSponsor(client).members();
-  const peers = members
-    .filter(({ status }) => status?.api !== undefined && status.role !== 'light')
-    .flatMap(({ spec, status }) =>
-      joinCandidates((spec?.['addresses'] ?? []) as readonly string[])
-        .slice(0, 1)
-        .map((mesh) => ({
-          api: `https://${formatHostPort({ host: mesh.host, port: Number(new URL(status!.api!).port || 443) })}`,
-          mesh: formatHostPort(mesh),
-        })),
-    );
-  if (peers.length > 0) return peers.slice(0, 9);
-  throw refused(
-    'No peer of the zone has an address that other machines can reach: see `skein peers -o wide`.',
-  );
 }
 
 export const cloudInitCommand: Command = {
@@ -101,35 +62,14 @@ export const cloudInitCommand: Command = {
       );
     const flags = installFlags(args);
     const { client } = await session();
-    const peers = await permanentPeers(client);
-    const { authority } = await client.json<{ readonly authority: string }>({ path: '/sign-in' });
-    const path = '/apis/skein.dev/v1/jointokens';
-    const { status } = await client.json<{
-      readonly status: { readonly token: string; readonly expiresAt: string };
-    }>({
-      method: 'POST',
-      path,
-      body: {
-        apiVersion: 'skein.dev/v1',
-        kind: 'JoinToken',
-        spec: { ttlSeconds, ephemeralMachines: machines },
-      },
+    const { userData, tokenId, expiresAt } = await createUserData(client, {
+      machines,
+      ttlSeconds,
+      flags,
     });
-    const { id, secret } = unwrap(parseToken(status.token));
-    // A peer of an earlier release ignores the field, and its token would admit any machine.
-    const { spec } = await client.json<{ readonly spec: { readonly ephemeralMachines?: number } }>({
-      path: `${path}/${id}`,
-    });
-    if (spec.ephemeralMachines === undefined) {
-      await client.json({ method: 'DELETE', path: `${path}/${id}` });
-      throw refused(
-        'The peer runs an earlier release: upgrade the zone first, with `skein upgrade apply`.',
-      );
-    }
-    const downloadKey = `${id}.${Buffer.from(tokenKey(secret).publicKey).toString('base64')}`;
-    terminal.out(userDataOf({ peers, authority, token: status.token, downloadKey, flags }));
+    terminal.out(userData);
     terminal.err(
-      `This is a secret. It admits machines until ${status.expiresAt}, or until \`skein token revoke ${id}\`.\n`,
+      `This is a secret. It admits machines until ${expiresAt}, or until \`skein token revoke ${tokenId}\`.\n`,
     );
   },
 };

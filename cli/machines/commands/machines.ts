@@ -1,24 +1,21 @@
 // `skein machines add`, `remove` and `reboot`: operations on machines, from another computer.
 
 import type { Connections } from '../ssh.ts';
-import { parseArguments } from '../../shell/arguments.ts';
 import { peerFlags, type Command, type Invocation } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { installCommand } from './install.ts';
-import { cloudInitCommand } from './machines-cloud-init.ts';
-
-/** `skein machines add` sets these itself. */
-const OWN_FLAGS = ['join', 'token', 'token-file', 'zone', 'restore', 'prepare'];
+import type { Session } from '../../client/session.ts';
+import { parsePassedFlags } from '../service/service-flags.ts';
+import { parseSeconds } from '../../shell/durations.ts';
 
 async function overSsh(
   invocation: Invocation,
-  work: (invocation: Invocation, connections: Connections) => Promise<void>,
+  work: (connections: Connections) => Promise<void>,
 ): Promise<void> {
   const { checkDestinations, openConnections } = await import('../ssh.ts');
   checkDestinations(invocation.args.positionals, invocation.command.name);
   const connections = openConnections(invocation.terminal);
   try {
-    await work(invocation, connections);
+    await work(connections);
   } finally {
     await connections.close();
   }
@@ -53,14 +50,12 @@ const add: Command = {
     'skein machines add --zone london root@l1',
   ],
   run: async (invocation) => {
-    const { args, terminal } = invocation;
-    const passed = parseArguments(installCommand, args.rest);
-    const own = OWN_FLAGS.find((flag) => passed.isSet(flag) !== undefined) ?? passed.positionals[0];
-    if (own !== undefined)
-      throw wrongUsage(`After --, give only flags for the service, not ${own}.`, add.name);
-    if (!/^(letsencrypt(-staging)?|https:\/\/\S+)$/.test(args.text('acme') ?? 'letsencrypt'))
+    const { args, terminal, report } = invocation;
+    const passed = parsePassedFlags(args.rest, add.name);
+    const acme = args.text('acme');
+    if (acme !== undefined && !/^(letsencrypt(-staging)?|https:\/\/\S+)$/.test(acme))
       throw wrongUsage(
-        `--acme ${args.text('acme')} is neither letsencrypt nor the https URL of an ACME directory.`,
+        `--acme ${acme} is neither letsencrypt nor the https URL of an ACME directory.`,
         add.name,
       );
     if (passed.text('name') !== undefined && args.positionals.length > 1)
@@ -70,12 +65,23 @@ const add: Command = {
       import('../../client/session.ts'),
     ]);
     // Here --zone may name a zone that does not exist yet.
-    let opened: Awaited<ReturnType<typeof openSession>> | undefined;
+    let opened: Session | undefined;
     const text = (name: string): string | undefined =>
       name in peerFlags && name !== 'zone' ? args.text(name) : undefined;
-    const session: Invocation['session'] = async () =>
-      (opened ??= await openSession({ text }, terminal));
-    await overSsh({ ...invocation, session }, addMachines).finally(() => opened?.close());
+    await overSsh(invocation, (connections) =>
+      addMachines(terminal, {
+        destinations: args.positionals,
+        connections,
+        zone: args.text('zone'),
+        acme,
+        archives: args.texts('archive'),
+        installFlags: args.rest,
+        kubeconfig:
+          args.text('kubeconfig') ?? (terminal.environment['SKEIN_KUBECONFIG'] || undefined),
+        openCluster: async () => (opened ??= await openSession({ text }, terminal)),
+        report,
+      }),
+    ).finally(() => opened?.close());
   },
 };
 
@@ -89,7 +95,18 @@ const remove: Command = {
   },
   asksPeer: true,
   examples: ['skein machines remove root@m3'],
-  run: async (invocation) => overSsh(invocation, (await import('../removing.ts')).removeMachines),
+  run: async (invocation) => {
+    const { args, terminal, session } = invocation;
+    const { removeMachines } = await import('../removing.ts');
+    await overSsh(invocation, async (connections) =>
+      removeMachines(await session(), terminal, {
+        destinations: args.positionals,
+        connections,
+        force: args.isSet('force') === true,
+        isConfirmed: args.isSet('yes') === true,
+      }),
+    );
+  },
 };
 
 const reboot: Command = {
@@ -102,12 +119,22 @@ const reboot: Command = {
   },
   asksPeer: true,
   examples: ['skein machines reboot --all', 'skein machines reboot m2'],
-  run: async (invocation) => {
-    const { args } = invocation;
-    if ((args.isSet('all') === true) === args.positionals.length > 0)
+  run: async ({ args, terminal, session }) => {
+    const names = args.positionals;
+    const isAll = args.isSet('all') === true;
+    if (isAll ? names.length > 0 : names.length === 0)
       throw wrongUsage('Name the peers, or give --all.', reboot.name);
-    return (await import('../rebooting.ts')).rebootMachines(invocation);
+    const timeout = args.text('timeout') ?? '15m';
+    const seconds = parseSeconds(timeout);
+    if (!seconds)
+      throw wrongUsage(
+        `--timeout ${JSON.stringify(timeout)} is not a time such as 15m.`,
+        reboot.name,
+      );
+    const { rebootMachines } = await import('../rebooting.ts');
+    const { client } = await session();
+    await rebootMachines({ client, terminal }, { names, stepTimeoutMs: seconds * 1_000 });
   },
 };
 
-export const machinesCommands: readonly Command[] = [add, remove, reboot, cloudInitCommand];
+export const machinesCommands: readonly Command[] = [add, remove, reboot];

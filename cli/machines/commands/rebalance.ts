@@ -3,56 +3,40 @@
 import type { Command } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { formatValue, outputFormat } from '../../output/object-output.ts';
+import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
+import type { RebalanceObject } from '../../../actors/index.ts';
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
 const NAME = 'rebalance';
-const PATH = '/apis/skein.dev/v1/rebalances';
 
-interface Move {
-  readonly namespace: string;
-  readonly pod: string;
-  readonly from: string;
-  readonly to: string;
-  readonly why: string;
-}
+type PlannedMove = RebalanceObject['status']['planned'][number];
 
-/** An object of kind Rebalance in skein.dev/v1. */
-interface Rebalance {
-  readonly spec: { readonly enabled: boolean };
-  readonly status: {
-    readonly planned: readonly Move[];
-    /** False if there may be more moves than are listed. */
-    readonly complete: boolean;
-    readonly done: readonly (Move & { readonly time: string })[];
-  };
-}
-
-const rowOf = ({ namespace, pod, from, to, why }: Move): readonly string[] => [
+const moveRow = ({ namespace, pod, from, to, why }: PlannedMove): readonly string[] => [
   `${namespace}/${pod}`,
   from,
   to,
   why,
 ];
 
-function planText({ planned, complete }: Rebalance['status']): string {
+function planText({ planned, complete }: RebalanceObject['status']): string {
   if (planned.length === 0) {
     return complete
       ? 'No pod would benefit from a move.\n'
       : 'No pod that would benefit from a move has been found yet.\n';
   }
-  const table = formatTable([['POD', 'FROM', 'TO', 'WHY'], ...planned.map(rowOf)]);
+  const table = formatTable([['POD', 'FROM', 'TO', 'WHY'], ...planned.map(moveRow)]);
   return complete ? table : `${table}There may be more.\n`;
 }
 
-function stateText({ spec, status }: Rebalance, nowMs: number): string {
+function stateText({ spec, status }: RebalanceObject, nowMs: number): string {
   const { done, planned, complete } = status;
   const some = `${complete ? '' : 'at least '}${planned.length}`;
   const lines = [
     spec.enabled ? 'Pods are moved to better nodes, one at a time.' : 'Pods stay where they are.',
     `${some} would benefit from a move${planned.length > 0 ? ': see --plan' : ''}.`,
   ];
-  const rows = done.map((move) => [`${agoText(move.time, nowMs)} ago`, ...rowOf(move)]);
+  const rows = done.map((move) => [`${agoText(move.time, nowMs)} ago`, ...moveRow(move)]);
   const table = formatTable([['WHEN', 'POD', 'FROM', 'FOR', 'WHY'], ...rows]);
   return `${lines.join('\n')}\n${rows.length === 0 ? '' : `\n${table}`}`;
 }
@@ -76,12 +60,13 @@ export const rebalanceCommand: Command = {
       throw wrongUsage('Specify at most one of --plan, --on and --off, and no arguments.', NAME);
     }
     const { client } = await session();
-    const body = { apiVersion: 'skein.dev/v1', kind: 'Rebalance', spec: { enabled: isOn } };
-    const found =
+    const { rebalances } = client.api;
+    const rebalance =
       isOn || isOff
-        ? await client.json<Rebalance>({ method: 'POST', path: PATH, body })
-        : await client.json<Rebalance>({ path: `${PATH}/zone` });
-    if (format === 'json' || format === 'yaml') return terminal.out(formatValue(found, format));
-    terminal.out(isPlan ? planText(found.status) : stateText(found, Date.now()));
+        ? await rebalances.create({ spec: { enabled: isOn } })
+        : await rebalances.get(ZONE_SETTINGS);
+    const text = (): string =>
+      isPlan ? planText(rebalance.status) : stateText(rebalance, client.clock.wallMs());
+    terminal.out(formatResult(rebalance, format, text));
   },
 };

@@ -6,7 +6,8 @@
 import { createInterface } from 'node:readline/promises';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
-import { dataDirectory, dataFlag, recoverStopped, surveyStopped } from '../recover/stopped-peer.ts';
+import { dataDirectory, dataFlag } from '../recover/data-flags.ts';
+import { recoverStopped, surveyStopped } from '../recover/stopped-peer.ts';
 import { surveyText } from '../recover/survey-text.ts';
 
 const question =

@@ -2,7 +2,8 @@
 
 import type { Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { dataDirectory, dataFlag, rejoinStopped } from '../recover/stopped-peer.ts';
+import { dataDirectory, dataFlag } from '../recover/data-flags.ts';
+import { rejoinStopped } from '../recover/stopped-peer.ts';
 
 export const rejoinCommand: Command = {
   name: 'rejoin',

@@ -1,13 +1,11 @@
 // `skein uninstall`: removes the service, and with --purge everything else that Skein has put on this machine.
 
-import { parseArguments } from '../../shell/arguments.ts';
 import type { Command } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
 import { handOverOwnImages } from '../service/own-images.ts';
 import { assertServices, readUnit, removeUnit, UNIT } from '../service/systemd.ts';
-import { unitFlags } from '../service/unit.ts';
-import { installCommand } from './install.ts';
+import { parseUnitFlags } from '../service/service-flags.ts';
 
 export const uninstallCommand: Command = {
   name: 'uninstall',
@@ -19,26 +17,26 @@ export const uninstallCommand: Command = {
   },
   asksPeer: false,
   examples: ['skein uninstall', 'skein uninstall --purge'],
-  run: async (invocation) => {
-    const { args, terminal } = invocation;
+  run: async ({ args, terminal }) => {
     if (args.positionals.length > 0)
       throw wrongUsage('This command takes no arguments.', 'uninstall');
     assertServices('uninstall', terminal);
     const unit = readUnit();
-    const named = parseArguments(installCommand, unitFlags(unit ?? '')).text('data');
+    const unitDirectory = parseUnitFlags(unit).text('data');
     if (args.isSet('purge') === true) {
       const { purge } = await import('../service/purge.ts');
-      return purge(invocation, named);
+      return purge(terminal, { unitDirectory, isConfirmed: args.isSet('yes') === true });
     }
     if (unit === undefined) {
       throw refused(
         'Skein is not installed as a service on this machine. `skein uninstall --purge` removes its pods and data.',
       );
     }
-    await handOverOwnImages(named ?? defaultDataDirectory(terminal), terminal);
+    const dataDirectory = unitDirectory ?? defaultDataDirectory(terminal);
+    await handOverOwnImages(dataDirectory, terminal);
     await removeUnit(UNIT);
     terminal.out(`The Skein service was removed. These remain:
-  ${named ?? defaultDataDirectory(terminal)}, with its membership: \`skein install\` reuses it
+  ${dataDirectory}, with its membership: \`skein install\` reuses it
   its pods, its Ingress proxy and its network, unsupervised; other machines replace the pods after 30 s
 \`skein uninstall --purge\` removes all of that.
 `);

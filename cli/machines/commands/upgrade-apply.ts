@@ -4,12 +4,10 @@ import { resolve } from 'node:path';
 import { isSea } from 'node:sea';
 import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
 import { assertServices, readUnit } from '../service/systemd.ts';
-import { unitFlags } from '../service/unit.ts';
-import { parseArguments } from '../../shell/arguments.ts';
 import type { Command } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
-import { installCommand } from './install.ts';
-import { ROLLOUT_PATH } from './upgrade.ts';
+import { CURRENT_ROLLOUT } from '../../client/api/machine-resources.ts';
+import { parseUnitFlags } from '../service/service-flags.ts';
 
 const apply: Command = {
   name: 'upgrade apply',
@@ -27,13 +25,18 @@ const apply: Command = {
     'skein upgrade apply skein-0.5.0-linux-*.tar.gz --zone all',
     "skein upgrade apply skein-0.5.0-linux-x64.tar.gz --ssh 'admin@{name}'",
   ],
-  run: async (invocation) => {
-    const { args } = invocation;
+  run: async ({ args, terminal, session, report }) => {
     if (args.positionals.length === 0)
       throw wrongUsage('Name a release archive for each architecture.', apply.name);
-    if (!/\{(name|address)\}/.test(args.text('ssh') ?? '{name}'))
-      throw wrongUsage(`--ssh ${args.text('ssh')} has neither {name} nor {address}.`, apply.name);
-    return (await import('../upgrading.ts')).applyUpgrade(invocation);
+    const sshPattern = args.text('ssh');
+    if (sshPattern !== undefined && !/\{(name|address)\}/.test(sshPattern))
+      throw wrongUsage(`--ssh ${sshPattern} has neither {name} nor {address}.`, apply.name);
+    const [{ readArchives }, { applyUpgrade }] = await Promise.all([
+      import('../releases.ts'),
+      import('../upgrading.ts'),
+    ]);
+    const releases = await readArchives(args.positionals, terminal);
+    await applyUpgrade(await session(), terminal, { releases, sshPattern, report });
   },
 };
 
@@ -44,7 +47,8 @@ const cancel: Command = {
   flags: {},
   asksPeer: true,
   run: async ({ terminal, session }) => {
-    await (await session()).client.json({ method: 'DELETE', path: ROLLOUT_PATH });
+    const { client } = await session();
+    await client.api.upgradeRollouts.delete(CURRENT_ROLLOUT);
     terminal.out(
       'The upgrade is cancelled. Peers that are installing finish, and upgraded peers keep their release.\n',
     );
@@ -68,18 +72,13 @@ const local: Command = {
       throw refused(
         'This needs the single executable, on a machine where `skein install` has run.',
       );
-    const dataDirectory =
-      parseArguments(installCommand, unitFlags(unit)).text('data') ??
-      defaultDataDirectory(terminal);
+    const dataDirectory = parseUnitFlags(unit).text('data') ?? defaultDataDirectory(terminal);
     const { awaitUpgrade, beginUpgrade, superviseUpgrade } =
       await import('../service/supervised-upgrade.ts');
     if (args.isSet('supervise') === true) return superviseUpgrade(dataDirectory, terminal);
-    if (args.positionals.length !== 1) throw wrongUsage('Name one executable.', local.name);
-    await beginUpgrade(
-      resolve(terminal.directory, args.positionals[0]!),
-      args.text('id') ?? '',
-      dataDirectory,
-    );
+    const [file, ...more] = args.positionals;
+    if (file === undefined || more.length > 0) throw wrongUsage('Name one executable.', local.name);
+    await beginUpgrade(resolve(terminal.directory, file), args.text('id') ?? '', dataDirectory);
     if (args.isSet('detach') !== true) await awaitUpgrade(dataDirectory);
   },
 };

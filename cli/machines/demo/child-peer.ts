@@ -6,9 +6,9 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { setTimeout as delay } from 'node:timers/promises';
 import { refused } from '../../shell/failure.ts';
 import { MALLOC_SETTINGS } from '../../start/allocator.ts';
+import { SYSTEM_PORTS } from '../../client/command-ports.ts';
 
 /**
  * How long a peer has to stop itself and its pods, which keep running if it is killed. Busy machines need a long time.
@@ -117,11 +117,14 @@ export function startChild(options: ChildOptions): ChildPeer {
     stop: async () => {
       if (hasExited()) return true;
       child.kill('SIGTERM');
-      const timeout = delay(STOP_TIMEOUT_MS, 'late' as const, { ref: false });
-      if ((await Promise.race([exited, timeout])) !== 'late') return true;
-      child.kill('SIGKILL');
+      let wasKilled = false;
+      const timer = SYSTEM_PORTS.clock.setTimer(STOP_TIMEOUT_MS, () => {
+        wasKilled = true;
+        child.kill('SIGKILL');
+      });
       await exited;
-      return false;
+      timer.cancel();
+      return !wasKilled;
     },
   };
 }

@@ -2,12 +2,13 @@
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createClient, type Client, type Json } from '../../client/client.ts';
+import { createClient, type Client } from '../../client/client.ts';
 import { refused } from '../../shell/failure.ts';
 import { kubeconfigText } from '../../client/kubeconfig/kubeconfig-text.ts';
 import { readKubeconfig, type PeerAccess } from '../../client/kubeconfig/kubeconfig.ts';
 import { startChild, type ChildPeer, type Ready } from './child-peer.ts';
 import { choosePorts, keepPorts, type PinnedPorts, type PortPlan } from './ports.ts';
+import type { NewTokenStatus } from '../../../actors/index.ts';
 
 export const PEER_NAMES = ['peer-1', 'peer-2', 'peer-3'] as const;
 
@@ -67,19 +68,14 @@ export function clientOf(access: PeerAccess): Client {
 async function createToken(access: PeerAccess, newZone?: string): Promise<string> {
   const client = clientOf(access);
   try {
-    const made = await client.json<Json & { readonly status: { readonly token: string } }>({
-      method: 'POST',
-      path: '/apis/skein.dev/v1/jointokens',
-      body: {
-        apiVersion: 'skein.dev/v1',
-        kind: 'JoinToken',
-        spec:
-          newZone === undefined
-            ? { ttlSeconds: 600, uses: PEER_NAMES.length - 1, zone: ZONE, admin: true }
-            : { ttlSeconds: 600, newZone },
-      },
+    const spec =
+      newZone === undefined
+        ? { ttlSeconds: 600, uses: PEER_NAMES.length - 1, zone: ZONE, admin: true }
+        : { ttlSeconds: 600, newZone };
+    const { status } = await client.api.joinTokens.create<{ readonly status: NewTokenStatus }>({
+      spec,
     });
-    return made.status.token;
+    return status.token;
   } finally {
     client.close();
   }

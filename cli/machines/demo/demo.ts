@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { relative } from 'node:path';
 import { createInterface } from 'node:readline';
-import { packageText } from '../../../runtime/index.ts';
+import { packageText, type Clock } from '../../../runtime/index.ts';
 import { applyManifest, placeManifests } from '../../objects/apply/apply-manifest.ts';
 import { parseManifests } from '../../objects/apply/manifests.ts';
 import { createClient, type Client } from '../../client/client.ts';
@@ -16,10 +16,12 @@ import type { Terminal } from '../../shell/terminal.ts';
 import { waitUntil } from '../../client/watch.ts';
 import { exitText, type ChildPeer } from './child-peer.ts';
 import { clientOf, createDemoCluster, PEER_NAMES, type DemoCluster } from './demo-cluster.ts';
-import { podProblems, type DemoEvent, type DemoPod } from './pod-problems.ts';
+import { podProblems } from './pod-problems.ts';
 import type { PinnedPorts } from './ports.ts';
 import { responsesOf, frontendOf } from './service-check.ts';
 import { demoSummary, zonesSummary } from './summary.ts';
+import type { Stored } from '../../../actors/index.ts';
+import { portsOf, repeatUntilAborted } from '../../client/command-ports.ts';
 
 /** A Deployment and a Service named hello. */
 const EXAMPLE = 'examples/hello.yaml';
@@ -44,19 +46,16 @@ export interface DemoOptions {
 }
 
 /** Spreads a namespace over all zones. */
-async function spread(client: Client, name: string): Promise<void> {
-  const target = `/apis/skein.dev/v1/namespaces/${name}/placements`;
-  for (const [path, body] of [
-    ['/api/v1/namespaces', { metadata: { name } }],
-    [target, { metadata: { name: 'placement' }, spec: { prefer: 'even' } }],
-  ] as const) {
-    try {
-      await client.json({ method: 'POST', path, body });
-    } catch (error) {
-      // A conflict means that an earlier run of the demo created the object.
-      if (!isConflict(error)) throw error;
-    }
-  }
+async function spread({ api }: Client, name: string): Promise<void> {
+  // A conflict means that an earlier run of the demo created the object.
+  const ignoreConflict = (error: unknown): void => {
+    if (!isConflict(error)) throw error;
+  };
+  await api.namespaces.create({ metadata: { name } }).catch(ignoreConflict);
+  await api
+    .placements(name)
+    .create({ metadata: { name: 'placement' }, spec: { prefer: 'even' } })
+    .catch(ignoreConflict);
 }
 
 async function applyExample(client: Client, namespace: string, report: (message: string) => void) {
@@ -72,32 +71,24 @@ async function applyExample(client: Client, namespace: string, report: (message:
 
 /** Prints each reason for which a pod is not ready, once. Returns a function that stops it. */
 function reportProblems(
+  clock: Clock,
   clients: readonly Client[],
   namespace: string,
   tell: (message: string) => void,
 ): () => void {
   const reported = new Set<string>();
-  const report = async (client: Client): Promise<void> => {
-    const list = async <T>(plural: string): Promise<readonly T[]> =>
-      (
-        await client.json<{ readonly items: readonly T[] }>({
-          path: `/api/v1/namespaces/${namespace}/${plural}`,
-        })
-      ).items;
-    for (const problem of podProblems(
-      await list<DemoPod>('pods'),
-      await list<DemoEvent>('events'),
-    )) {
+  const report = async ({ api }: Client): Promise<void> => {
+    const pods = await api.pods(namespace).list();
+    for (const problem of podProblems(pods, await api.events(namespace).list())) {
       if (!reported.has(problem)) tell(`a pod is not ready: ${problem}`);
       reported.add(problem);
     }
   };
   // Errors are ignored here: the wait for the replicas already reports a peer that does not respond.
-  const timer = setInterval(
-    () => void Promise.allSettled(clients.map(report)),
-    PROBLEMS_INTERVAL_MS,
-  );
-  return () => clearInterval(timer);
+  const reportAll = (): void => void Promise.allSettled(clients.map(report));
+  const stopped = new AbortController();
+  void repeatUntilAborted(clock, PROBLEMS_INTERVAL_MS, stopped.signal, reportAll);
+  return () => stopped.abort();
 }
 
 /** Applies the example and returns its address at each peer. */
@@ -111,7 +102,7 @@ async function bringUp(
   const client = createClient({ peers: accesses, mayMoveOn: true, note: report });
   const clients = accesses.map(clientOf);
   const namespace = options.hasZones ? SPREAD_NAMESPACE : 'default';
-  const stopReporting = reportProblems(clients, namespace, report);
+  const stopReporting = reportProblems(client.clock, clients, namespace, report);
   try {
     if (options.hasZones) await spread(client, namespace);
     const resource = await applyExample(client, namespace, report);
@@ -120,9 +111,10 @@ async function bringUp(
     await waitUntil(
       client,
       { ...target, timeoutMs: READY_MS, interrupted },
-      (deployment) => {
-        const ready = Number(deployment?.status?.['readyReplicas'] ?? 0);
-        const wanted = Number(deployment?.spec?.['replicas'] ?? REPLICAS);
+      (object) => {
+        const deployment = object as Stored<'Deployment'> | undefined;
+        const ready = deployment?.status?.readyReplicas ?? 0;
+        const wanted = deployment?.spec?.replicas ?? REPLICAS;
         if (ready !== reportedReady) report(`${ready} of ${wanted} replicas are ready`);
         reportedReady = ready;
         return ready >= wanted;
@@ -166,9 +158,10 @@ async function stay(
 /** Runs until Ctrl-C. Never rejects, and always stops everything that it started. */
 export async function runDemo(options: DemoOptions): Promise<number> {
   const { terminal } = options;
-  const began = performance.now();
+  const { clock } = portsOf(terminal);
+  const startMs = clock.monotonicMs();
   const report = (sentence: string): void => {
-    const seconds = ((performance.now() - began) / 1_000).toFixed(1);
+    const seconds = ((clock.monotonicMs() - startMs) / 1_000).toFixed(1);
     terminal.out(`${seconds.padStart(6)} s  ${sentence}\n`);
   };
   let onAllDead = (): void => undefined;

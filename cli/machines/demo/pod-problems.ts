@@ -1,30 +1,11 @@
 // Says why the demo's pods do not become ready, from their status and their warning Events. Pure.
 
-interface ContainerState {
-  readonly terminated?: { readonly exitCode?: number; readonly message?: string };
-}
-
-export interface DemoPod {
-  readonly metadata: { readonly uid: string };
-  readonly status?: {
-    readonly containerStatuses?: readonly {
-      readonly ready?: boolean;
-      readonly state?: ContainerState;
-      readonly lastState?: ContainerState;
-    }[];
-  };
-}
-
-export interface DemoEvent {
-  readonly type?: string;
-  readonly message?: string;
-  readonly involvedObject?: { readonly uid?: string };
-}
+import type { Stored } from '../../../actors/index.ts';
 
 /** One sentence for each distinct cause. */
 export function podProblems(
-  pods: readonly DemoPod[],
-  events: readonly DemoEvent[],
+  pods: readonly Stored<'Pod'>[],
+  events: readonly Stored<'Event'>[],
 ): readonly string[] {
   const problems = pods.flatMap(({ metadata, status }) => {
     const [container] = status?.containerStatuses ?? [];

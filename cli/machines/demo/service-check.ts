@@ -1,11 +1,12 @@
 // Checks that the example answers at every peer and from every pod.
 
 import { text } from 'node:stream/consumers';
-import { setTimeout as delay } from 'node:timers/promises';
 import { sendHttpRequest } from '../../../runtime/index.ts';
 import type { Client } from '../../client/client.ts';
-import { refused } from '../../shell/failure.ts';
+import { refused, asFailure } from '../../shell/failure.ts';
 import type { PeerStatus } from '../../../actors/index.ts';
+import { SYSTEM_PORTS } from '../../client/command-ports.ts';
+import { waitFor } from '../../client/waiting.ts';
 
 /** How often the peers are asked again. */
 const POLL_INTERVAL_MS = 100;
@@ -22,23 +23,25 @@ export interface CheckOptions {
   readonly interrupted: AbortSignal;
 }
 
+/** Any error is retried, because a Service that is starting refuses and resets connections. */
 async function repeatUntil<T>(
   what: string,
   { timeoutMs, interrupted }: CheckOptions,
   attempt: () => Promise<T | undefined>,
 ): Promise<T> {
-  const until = performance.now() + timeoutMs;
   let lastError = '';
-  while (performance.now() < until) {
-    if (interrupted.aborted) throw refused('Interrupted.');
-    try {
-      const found = await attempt();
-      if (found !== undefined) return found;
-    } catch (error) {
-      lastError = `: ${(error as Error).message}`;
-    }
-    await delay(POLL_INTERVAL_MS);
-  }
+  const read = (): Promise<T | undefined> =>
+    attempt().catch((error: unknown) => {
+      lastError = `: ${asFailure(error).message}`;
+      return undefined;
+    });
+  const silent = { clock: SYSTEM_PORTS.clock, note: () => undefined };
+  const found = await waitFor(silent, interrupted, read, {
+    until: (value) => value !== undefined,
+    timeoutMs,
+    intervalMs: POLL_INTERVAL_MS,
+  });
+  if (found !== undefined) return found;
   throw refused(`Timed out after ${timeoutMs / 1_000} s waiting for ${what}${lastError}.`);
 }
 

@@ -1,22 +1,11 @@
 // Works on a peer that is not running, through its data directory and its Raft log.
 
 import { access, readdir, stat } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import type { StateSummary } from '../../../actors/index.ts';
 import type { Survey } from '../../../consensus/index.ts';
 import { createSystemRandom } from '../../../runtime/index.ts';
-import type { FlagDefinitions, Arguments } from '../../shell/flags.ts';
 import { refused } from '../../shell/failure.ts';
-import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
-import type { Terminal } from '../../shell/terminal.ts';
-
-export const dataFlag: FlagDefinitions = {
-  data: { value: 'DIR', help: 'where the peer keeps its data, as given to `skein up`' },
-};
-
-/** The data directory from the flag, or the default data directory. */
-export const dataDirectory = (args: Arguments, terminal: Terminal): string =>
-  resolve(terminal.directory, args.text('data') ?? defaultDataDirectory(terminal));
 
 const logIn = (data: string): string => join(data, 'log');
 

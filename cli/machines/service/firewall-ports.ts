@@ -5,11 +5,11 @@ import { surveyOwnPorts } from '../../../actors/index.ts';
 import type { HostOptions, PortOpening } from '../../../actors/index.ts';
 import { runProgram } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
-import type { Invocation } from '../../shell/command.ts';
 import { agrees } from '../../shell/confirmation.ts';
 import { refused } from '../../shell/failure.ts';
 import { readRecord, updateRecord } from './installation-record.ts';
 import { findProgram } from './machine-programs.ts';
+import type { Terminal } from '../../shell/terminal.ts';
 
 /** An application profile keeps Skein's rules apart from the user's own rules for the same ports. */
 const UFW_PROFILE = '/etc/ufw/applications.d/skein';
@@ -51,14 +51,12 @@ async function areOpenInFirewalld(ports: readonly string[]): Promise<boolean> {
   return true;
 }
 
-/** Asks only during the first installation. Throws if the firewall refuses. */
+/** Opens the ports if that `isRequested`, or if it `mayAsk` and the user agrees. Throws if the firewall refuses. */
 export async function offerToOpenPorts(
-  { args, terminal }: Pick<Invocation, 'args' | 'terminal'>,
+  terminal: Terminal,
   options: HostOptions,
-  isService: boolean,
+  { isRequested, mayAsk }: { readonly isRequested: boolean; readonly mayAsk: boolean },
 ): Promise<void> {
-  const isRequested = args.isSet('open-firewall') === true;
-  const mayAsk = terminal.isInteractive && !isService && args.isSet('yes') !== true;
   if (!isRequested && !mayAsk) return;
   const { openings, overlay, isClosedByUfw } = await surveyOwnPorts(options);
   // The survey sees firewalld only through `nft`, which may not be installed yet.

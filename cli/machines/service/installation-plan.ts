@@ -2,17 +2,20 @@
 
 import type { HostOptions, StoredPeer } from '../../../actors/index.ts';
 import { refused } from '../../shell/failure.ts';
-import type { Arguments } from '../../shell/flags.ts';
-import { rangeFlags } from '../host/range-flags.ts';
 
 export const START_OVER = '`skein uninstall --purge` deletes its pods and data';
 
-export interface InstallationRequest {
+/** How the flags would change an existing service. */
+export interface ServiceChanges {
+  readonly restores: boolean;
+  readonly dropsWitness: boolean;
+  /** The name of a flag for an address range that has a new value. */
+  readonly changedRange: string | undefined;
+}
+
+export interface DataRequest {
   readonly options: Pick<HostOptions, 'name' | 'join' | 'dataDirectory'>;
-  /** The merged flags. */
-  readonly args: Arguments;
-  /** The flags of the service; undefined if there is none. */
-  readonly previous: Arguments | undefined;
+  readonly changes: ServiceChanges;
   readonly stored: StoredPeer;
 }
 
@@ -23,10 +26,10 @@ export interface InstallationRequest {
 export type DataPlan = 'keep' | 'replace' | 'replace-if-unused';
 
 /** Throws for flags that the peer would ignore, or would refuse only after the running peer was stopped. */
-export function planData({ options, args, previous, stored }: InstallationRequest): DataPlan {
+export function planData({ options, changes, stored }: DataRequest): DataPlan {
   const { state, membership } = stored;
   const token = options.join?.token;
-  if (args.text('restore') !== undefined && previous !== undefined && state !== 'new') {
+  if (changes.restores && state !== 'new') {
     throw refused(
       `Skein is already installed here, with its own data. To restore a cluster on this machine: ${START_OVER}.`,
     );
@@ -47,21 +50,14 @@ export function planData({ options, args, previous, stored }: InstallationReques
         `Run \`skein leave --peer ${membership.name}\`, then join again with --name.`,
     );
   }
-  if (
-    membership.isWitness === true &&
-    previous?.isSet('witness') === true &&
-    args.isSet('witness') !== true
-  ) {
+  if (membership.isWitness === true && changes.dropsWitness) {
     throw refused(
       `A witness cannot become a peer that runs pods. Run \`skein leave --peer ${membership.name}\`, then join again with --unset witness.`,
     );
   }
-  const changed = Object.keys(rangeFlags).find(
-    (name) => previous !== undefined && ![undefined, previous.text(name)].includes(args.text(name)),
-  );
-  if (changed !== undefined) {
+  if (changes.changedRange !== undefined) {
     throw refused(
-      `--${changed} applies only when a cluster is created. \`skein network\` shows the ranges of this one, and \`skein network set\` adds pod ranges.`,
+      `--${changes.changedRange} applies only when a cluster is created. \`skein network\` shows the ranges of this one, and \`skein network set\` adds pod ranges.`,
     );
   }
   return 'keep';

@@ -1,7 +1,6 @@
 // Installs or changes the service: checks the request, prepares the machine, starts the peer and probes it.
 
 import { existsSync, mkdirSync } from 'node:fs';
-import { resolve } from 'node:path';
 import {
   describeAddresses,
   inspectMachine,
@@ -9,69 +8,61 @@ import {
   removePeerWork,
 } from '../../../actors/index.ts';
 import type { HostOptions, StoredPeer } from '../../../actors/index.ts';
-import { createStreamLogger, createSystemClock } from '../../../runtime/index.ts';
-import { parseArguments } from '../../shell/arguments.ts';
-import type { Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirmation.ts';
 import { refused } from '../../shell/failure.ts';
-import type { Arguments } from '../../shell/flags.ts';
-import { hostOptions } from '../host/host-flags.ts';
-import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
-import { withRestoration } from '../../storage/restore-choice.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { offerToOpenPorts } from './firewall-ports.ts';
-import { planData, START_OVER } from './installation-plan.ts';
+import { planData, START_OVER, type DataRequest } from './installation-plan.ts';
 import { readRecord, updateRecord } from './installation-record.ts';
 import { setUpNode } from './node-setup.ts';
-import { createJoinToken, fillClaims, probeNode, whyInUse } from './own-peer.ts';
+import { createJoinToken, probeNode, whyInUse, withOwnPeer } from './own-peer.ts';
 import { changeService } from './service-change.ts';
 import { ENVIRONMENT_FILE, saveProxyVariables } from './service-environment.ts';
-import { lastingFlags, mergeFlags, STATIC_PODS } from './service-flags.ts';
-import { readUnit } from './systemd.ts';
-import { commandText, unitFlags } from './unit.ts';
+import { STATIC_PODS } from './service-flags.ts';
+import { commandText } from './unit.ts';
 import { findingLine } from '../../health/diagnosis.ts';
+import type { Session } from '../../client/session.ts';
 
 const NO_PEER: StoredPeer = { id: undefined, choice: undefined, state: 'new' };
 const STATUS_HINT = '`systemctl status skein` and `journalctl -u skein` show the service.\n';
 
-interface Installation {
+export interface InstallationRequest extends DataRequest {
   readonly options: HostOptions;
-  readonly args: Arguments;
+  /** Whether the service exists already. */
   readonly isService: boolean;
-  readonly stored: StoredPeer;
+  /** The flags for every start of the service. */
+  readonly flags: readonly string[];
+  readonly announcedAddress: string | undefined;
+  /** The user has agreed in advance, and is asked nothing. */
+  readonly isConfirmed: boolean;
+  readonly opensFirewall: boolean;
+  /** Installs only the packages and the container engine. */
+  readonly onlyPrepares: boolean;
+}
+
+/** The steps that restore a cluster from a backup. */
+export interface RestoreSteps {
+  /** Adds the backup and its passphrase to the options, if the user has named one. */
+  readonly withRestoration: (options: HostOptions) => Promise<HostOptions>;
+  /** A claim that cannot be filled yet is reported, and keeps waiting. */
+  readonly fillClaims: (session: Session, file: string, passphrase: string) => Promise<unknown>;
+}
+
+interface Installation extends InstallationRequest {
   readonly replacesData: boolean;
   /** The id of the peer whose data is replaced or lost. */
   readonly formerPeer: string | undefined;
 }
 
 /** Checks an installation request without changing anything. Throws if the request cannot be carried out. */
-async function checkRequest(invocation: Invocation): Promise<Installation> {
-  const { command, args: given, terminal } = invocation;
-  const unit = readUnit();
-  const previous = parseArguments(command, unitFlags(unit ?? ''));
-  const dataOf = (args: Arguments): string =>
-    resolve(terminal.directory, args.text('data') ?? defaultDataDirectory(terminal));
-  const dataDirectory = dataOf(mergeFlags(previous, given, false));
-  if (unit !== undefined && dataDirectory !== dataOf(previous)) {
-    throw refused(
-      `The data of this peer is in ${dataOf(previous)}, not in ${dataDirectory}. To use another directory, run ` +
-        '`skein uninstall` first, and move the data there if the peer is to keep it.',
-    );
-  }
-  const stored = await readStoredPeer(dataDirectory);
-  const args = mergeFlags(previous, given, stored.state !== 'new');
-  const log = createStreamLogger({
-    stream: terminal.errStream,
-    clock: createSystemClock(),
-    level: 'warn',
-  });
-  const asked = await hostOptions(args, given.positionals[0] ?? args.text('join'), terminal, log);
-  const plan = planData({
-    options: asked,
-    args,
-    previous: unit === undefined ? undefined : previous,
-    stored,
-  });
+async function checkRequest(
+  terminal: Terminal,
+  request: InstallationRequest,
+  restore: RestoreSteps,
+): Promise<Installation> {
+  const { stored } = request;
+  const { dataDirectory } = request.options;
+  const plan = planData(request);
   const inUse = plan === 'replace-if-unused' ? await whyInUse(dataDirectory, terminal) : undefined;
   if (inUse !== undefined) {
     const { cluster, name } = stored.membership!;
@@ -82,21 +73,21 @@ async function checkRequest(invocation: Invocation): Promise<Installation> {
     );
   }
   const missingPeer =
-    stored.id === undefined ? await confirmMissingData(invocation, dataDirectory) : undefined;
-  const options = await withRestoration({ ...invocation, args }, asked);
+    stored.id === undefined ? await confirmMissingData(terminal, request) : undefined;
+  const options = await restore.withRestoration(request.options);
   const replacesData = plan !== 'keep';
   const formerPeer = replacesData ? stored.id : missingPeer;
-  return { options, args, isService: unit !== undefined, stored, replacesData, formerPeer };
+  return { ...request, options, replacesData, formerPeer };
 }
 
 /** Returns the id of the peer whose data is missing from this directory, once the user confirms giving up that peer. */
 async function confirmMissingData(
-  { args, terminal }: Invocation,
-  dataDirectory: string,
+  terminal: Terminal,
+  { options: { dataDirectory }, isConfirmed }: InstallationRequest,
 ): Promise<string | undefined> {
   const { peer } = readRecord();
   if (peer?.dataDirectory !== dataDirectory) return undefined;
-  if (args.isSet('yes') === true) return peer.id;
+  if (isConfirmed) return peer.id;
   const situation =
     `The data of this machine's peer is missing from ${dataDirectory}. If it is on a disk that is not mounted, ` +
     'mount that and run this again. Otherwise a new peer starts, and the pods of the previous one are stopped';
@@ -105,13 +96,18 @@ async function confirmMissingData(
   return peer.id;
 }
 
-async function prepareMachine(installation: Installation, invocation: Invocation): Promise<void> {
-  const { terminal } = invocation;
-  const { options, isService, stored, replacesData } = installation;
+async function prepareMachine(terminal: Terminal, installation: Installation): Promise<void> {
+  const { options, isService, stored, replacesData, isConfirmed, opensFirewall } = installation;
   // Throws if a port is taken, before anything is installed. A running service holds its ports itself.
   if (!isService) await inspectMachine(options);
   const isWitness = options.isWitness === true || stored.membership?.isWitness === true;
-  await offerToOpenPorts(invocation, { ...options, isWitness }, isService);
+  // Only the first installation asks.
+  const mayAsk = terminal.isInteractive && !isService && !isConfirmed;
+  await offerToOpenPorts(
+    terminal,
+    { ...options, isWitness },
+    { isRequested: opensFirewall, mayAsk },
+  );
   const copied = saveProxyVariables(terminal.environment);
   if (copied.length > 0) terminal.out(`Copied ${copied.join(', ')} to ${ENVIRONMENT_FILE}\n`);
   if (!isWitness) {
@@ -129,16 +125,18 @@ async function removeFormerPeer({ options, stored, formerPeer }: Installation): 
   await removePeerWork([formerPeer], { dataDirectory, socket: stored.choice?.socket, log });
 }
 
-export async function install(invocation: Invocation): Promise<void> {
-  const { terminal } = invocation;
-  const installation = await checkRequest(invocation);
-  const { options, args, isService, replacesData } = installation;
+export async function install(
+  terminal: Terminal,
+  request: InstallationRequest,
+  restore: RestoreSteps,
+): Promise<void> {
+  const installation = await checkRequest(terminal, request, restore);
+  const { options, flags, isService, replacesData } = installation;
   const { dataDirectory } = options;
   // Throws for a wrong --internal-ip.
   await describeAddresses(options);
-  await prepareMachine(installation, invocation);
-  if (invocation.args.isSet('prepare') === true) return;
-  const flags = lastingFlags(args, terminal.directory, dataDirectory);
+  await prepareMachine(terminal, installation);
+  if (request.onlyPrepares) return;
   const whileStopped = (): Promise<void> => removeFormerPeer(installation);
   const { ready, aside } = await changeService({ options, flags, replacesData, whileStopped });
 
@@ -157,15 +155,17 @@ export async function install(invocation: Invocation): Promise<void> {
       : `Skein is installed as a service, and starts at boot: ${ready}\n`,
   );
   terminal.out(await describeAddresses(options));
-  if (membership.isWitness !== true) await probeNode(membership.name, dataDirectory, invocation);
+  if (membership.isWitness !== true) await probeNode(membership.name, dataDirectory, terminal);
   const { file, passphrase } = options.restore ?? {};
-  if (passphrase !== undefined && existsSync(`${file}.volumes`)) {
-    await fillClaims({ file: file!, passphrase }, dataDirectory, invocation);
+  if (file !== undefined && passphrase !== undefined && existsSync(`${file}.volumes`)) {
+    await withOwnPeer(dataDirectory, terminal, (session) =>
+      restore.fillClaims(session, file, passphrase),
+    );
   }
   terminal.out(STATUS_HINT);
   if (membership.isFounder && (!isService || replacesData)) {
     await printJoinCommand(
-      args.texts('announce')[0] ?? /\bmesh=(\S+)/.exec(ready)![1]!,
+      request.announcedAddress ?? /\bmesh=(\S+)/.exec(ready)![1]!,
       dataDirectory,
       terminal,
     );

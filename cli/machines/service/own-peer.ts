@@ -1,19 +1,17 @@
 // The requests that `skein install` sends to this machine's own peer, regardless of KUBECONFIG.
 
 import { join } from 'node:path';
-import type { Invocation } from '../../shell/command.ts';
 import { asFailure } from '../../shell/failure.ts';
 import { openSession, type Session } from '../../client/session.ts';
 import type { Terminal } from '../../shell/terminal.ts';
-import { fillPendingClaims } from '../../storage/pending-claims.ts';
-import type { ApiList } from '../../client/watch.ts';
 import { probeText, requestProbe } from '../../health/doctor-probe.ts';
+import type { NewTokenStatus } from '../../../actors/index.ts';
 
 /** The join token is short-lived, because it is printed unasked and may end up in a log. */
 const TOKEN_TTL_SECONDS = 3_600;
 const READY_TIMEOUT_MS = 5_000;
 
-async function withSession<T>(
+export async function withOwnPeer<T>(
   dataDirectory: string,
   terminal: Terminal,
   use: (session: Session) => Promise<T>,
@@ -31,36 +29,35 @@ async function withSession<T>(
 
 /** Why the peer's cluster must not be given up; undefined if it has no other peer or zone, no pod and no claim. */
 export const whyInUse = (dataDirectory: string, terminal: Terminal): Promise<string | undefined> =>
-  withSession(dataDirectory, terminal, async ({ client }) => {
+  withOwnPeer(dataDirectory, terminal, async ({ client: { api } }) => {
     const lists = [
-      { path: '/apis/skein.dev/v1/peers', own: 1, reason: 'it has other peers' },
-      { path: '/apis/skein.dev/v1/zones', own: 1, reason: 'it is federated with other zones' },
-      { path: '/api/v1/pods', own: 0, reason: 'it has pods' },
-      { path: '/api/v1/persistentvolumes', own: 0, reason: 'it has volumes' },
+      { collection: api.peers, own: 1, reason: 'it has other peers' },
+      { collection: api.zones, own: 1, reason: 'it is federated with other zones' },
+      { collection: api.pods(''), own: 0, reason: 'it has pods' },
+      { collection: api.persistentVolumes, own: 0, reason: 'it has volumes' },
     ];
-    for (const { path, own, reason } of lists) {
-      if ((await client.json<ApiList>({ path })).items.length > own) return reason;
+    for (const { collection, own, reason } of lists) {
+      if ((await collection.list()).length > own) return reason;
     }
     return undefined;
   }).catch((error: unknown) => `its contents cannot be checked (${asFailure(error).message})`);
 
 /** Whether the peer serves its API, and its zone has a leader. */
 export const isReady = (dataDirectory: string, terminal: Terminal): Promise<boolean> =>
-  withSession(dataDirectory, terminal, async ({ client }) => {
-    const response = await client.answer(
-      { path: '/readyz', timeoutMs: READY_TIMEOUT_MS },
-      AbortSignal.timeout(READY_TIMEOUT_MS),
-    );
+  withOwnPeer(dataDirectory, terminal, async ({ client }) => {
+    const deadline = new AbortController();
+    const timer = client.clock.setTimer(READY_TIMEOUT_MS, () => deadline.abort());
+    const response = await client
+      .answer({ path: '/readyz', timeoutMs: READY_TIMEOUT_MS }, deadline.signal)
+      .finally(() => timer.cancel());
     return response.resume().statusCode === 200;
   }).catch(() => false);
 
 export const createJoinToken = (dataDirectory: string, terminal: Terminal): Promise<string> =>
-  withSession(dataDirectory, terminal, async ({ client }) => {
+  withOwnPeer(dataDirectory, terminal, async ({ client }) => {
     const spec = { admin: true, ttlSeconds: TOKEN_TTL_SECONDS };
-    const { status } = await client.json<{ readonly status: { readonly token: string } }>({
-      method: 'POST',
-      path: '/apis/skein.dev/v1/jointokens',
-      body: { apiVersion: 'skein.dev/v1', kind: 'JoinToken', spec },
+    const { status } = await client.api.joinTokens.create<{ readonly status: NewTokenStatus }>({
+      spec,
     });
     return status.token;
   });
@@ -69,10 +66,9 @@ export const createJoinToken = (dataDirectory: string, terminal: Terminal): Prom
 export async function probeNode(
   node: string,
   dataDirectory: string,
-  invocation: Invocation,
+  terminal: Terminal,
 ): Promise<void> {
-  const { terminal } = invocation;
-  const probe = await withSession(dataDirectory, terminal, ({ client }) =>
+  const probe = await withOwnPeer(dataDirectory, terminal, ({ client }) =>
     requestProbe(client, node, terminal.interrupted),
   ).catch(
     (error: unknown) => void terminal.out(`The probe could not run: ${asFailure(error).message}\n`),
@@ -85,15 +81,3 @@ export async function probeNode(
     );
   }
 }
-
-/**
- * Restores the data of a restored cluster's claims. A claim that cannot be filled yet is reported, and keeps waiting.
- */
-export const fillClaims = (
-  { file, passphrase }: { readonly file: string; readonly passphrase: string },
-  dataDirectory: string,
-  invocation: Invocation,
-): Promise<number> =>
-  withSession(dataDirectory, invocation.terminal, (session) =>
-    fillPendingClaims({ ...invocation, session: () => Promise.resolve(session) }, file, passphrase),
-  );

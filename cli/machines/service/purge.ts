@@ -11,7 +11,6 @@ import {
   removeVolumes,
 } from '../../../actors/index.ts';
 import { createStreamLogger, createSystemClock } from '../../../runtime/index.ts';
-import type { Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirmation.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
@@ -27,6 +26,7 @@ import { PROGRAM } from './service-program.ts';
 import { removeUpgrade } from './supervised-upgrade.ts';
 import { removeSystemFiles } from './system-files.ts';
 import { readUnit, removeUnit, systemctl, UNIT } from './systemd.ts';
+import type { Terminal } from '../../shell/terminal.ts';
 
 /** Directories that hold only the runtime files of running peers and their pods. */
 const RUNTIME_DIRECTORIES = ['/run/skein', '/dev/shm/skein', '/var/tmp/skein'];
@@ -78,13 +78,19 @@ function removeIfEmpty(directory: string): void {
   }
 }
 
-/** `named` is the data directory in the systemd unit, if a unit exists. */
+export interface PurgeOptions {
+  /** The data directory in the systemd unit, if a unit exists. */
+  readonly unitDirectory: string | undefined;
+  readonly isConfirmed: boolean;
+}
+
 export async function purge(
-  { args, terminal }: Invocation,
-  named: string | undefined,
+  terminal: Terminal,
+  { unitDirectory, isConfirmed }: PurgeOptions,
 ): Promise<void> {
   const record = readRecord();
-  const dataDirectory = named ?? record.peer?.dataDirectory ?? defaultDataDirectory(terminal);
+  const dataDirectory =
+    unitDirectory ?? record.peer?.dataDirectory ?? defaultDataDirectory(terminal);
   // Damaged data is a common reason to start over.
   const stored = await readStoredPeer(dataDirectory).catch(() => undefined);
   const other = otherPeerPid(
@@ -94,7 +100,7 @@ export async function purge(
     throw refused(`A peer that is not the service runs here as process ${other}: stop it first.`);
   }
   const member = stored?.state === 'member' ? stored.membership : undefined;
-  if (args.isSet('yes') !== true) {
+  if (!isConfirmed) {
     if (!terminal.isInteractive) {
       throw wrongUsage(
         'Cannot ask for confirmation without a terminal: add --yes to delete all pods and data.',

@@ -5,12 +5,17 @@ import { wrongUsage } from '../../shell/failure.ts';
 import type { Arguments, FlagDefinitions } from '../../shell/flags.ts';
 import { hostFlags } from '../host/host-flags.ts';
 import { restoreFlags } from '../../storage/restore-choice.ts';
+import type { Command } from '../../shell/command.ts';
+import type { ServiceChanges } from './installation-plan.ts';
+import { parseArguments } from '../../shell/arguments.ts';
+import { rangeFlags } from '../host/range-flags.ts';
+import { unitFlags } from './unit.ts';
 
 export const STATIC_PODS = '/etc/skein/static-pods';
 /** The directory in which device drivers written for a kubelet put their sockets. */
 export const DEVICE_DRIVERS = '/var/lib/kubelet/plugins_registry';
 
-export const installFlags: FlagDefinitions = {
+const installFlags: FlagDefinitions = {
   ...hostFlags,
   join: { value: 'ADDRESS', help: 'join the cluster of this peer; the same as ADDRESS' },
   ...restoreFlags,
@@ -21,6 +26,37 @@ export const installFlags: FlagDefinitions = {
   prepare: { help: 'only install the packages and the container engine, as for a machine image' },
   unset: { value: 'FLAG', repeatable: true, help: 'remove a flag that the service has' },
 };
+
+export const installSyntax: Omit<Command, 'run'> = {
+  name: 'install',
+  summary: 'Install a peer as a systemd service, or change its flags',
+  usage: '[ADDRESS --token TOKEN] [--witness] [--restore FILE]',
+  flags: installFlags,
+  asksPeer: false,
+};
+
+const parseInstallFlags = (words: readonly string[]): Arguments =>
+  parseArguments({ ...installSyntax, run: () => Promise.resolve() }, words);
+
+/** The flags in the systemd unit; none if there is no unit. */
+export const parseUnitFlags = (unit: string | undefined): Arguments =>
+  parseInstallFlags(unitFlags(unit ?? ''));
+
+/** A command that installs other machines sets these itself. */
+const RESERVED = ['join', 'token', 'token-file', 'zone', 'restore', 'prepare'];
+
+/** The flags after `--`, which `command` passes to `skein install` on other machines. Throws a usage error. */
+export function parsePassedFlags(
+  words: readonly string[],
+  command: string,
+  alsoReserved: readonly string[] = [],
+): Arguments {
+  const passed = parseInstallFlags(words);
+  const reserved = [...RESERVED, ...alsoReserved].find((flag) => passed.isSet(flag) !== undefined);
+  const wrong = reserved ?? passed.positionals[0];
+  if (wrong === undefined) return passed;
+  throw wrongUsage(`After --, give only flags for the service, not ${wrong}.`, command);
+}
 
 /** The flags that apply only to the first start, which joins or restores a cluster. */
 const FIRST_START = ['join', 'token', 'token-file', 'restore', 'passphrase-file', 'yes'];
@@ -66,6 +102,19 @@ export function mergeFlags(previous: Arguments, given: Arguments, isMember: bool
     texts: (name) => source(name).texts(name),
     isSet: (name) => source(name).isSet(name),
     count: (name) => source(name).count(name),
+  };
+}
+
+/** `previous` is undefined if there is no service. */
+export function serviceChanges(previous: Arguments | undefined, merged: Arguments): ServiceChanges {
+  if (previous === undefined)
+    return { restores: false, dropsWitness: false, changedRange: undefined };
+  const isChanged = (name: string): boolean =>
+    merged.text(name) !== undefined && merged.text(name) !== previous.text(name);
+  return {
+    restores: merged.text('restore') !== undefined,
+    dropsWitness: previous.isSet('witness') === true && merged.isSet('witness') !== true,
+    changedRange: Object.keys(rangeFlags).find(isChanged),
   };
 }
 

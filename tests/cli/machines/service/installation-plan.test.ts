@@ -6,6 +6,7 @@ import { parseArguments } from '../../../../cli/shell/arguments.ts';
 import { installCommand } from '../../../../cli/machines/commands/install.ts';
 import type { Arguments } from '../../../../cli/shell/flags.ts';
 import { planData, type DataPlan } from '../../../../cli/machines/service/installation-plan.ts';
+import { serviceChanges } from '../../../../cli/machines/service/service-flags.ts';
 
 const parse = (line: string): Arguments =>
   parseArguments(installCommand, line.split(' ').filter(Boolean));
@@ -28,8 +29,7 @@ function plan(state: StoredPeer['state'], line: string, previous = ''): DataPlan
       ...(name !== undefined && { name }),
       ...(token !== undefined && { join: { address: 'a', token } }),
     },
-    args,
-    previous: parse(previous),
+    changes: serviceChanges(parse(previous), args),
     stored: { id: 'id', choice: undefined, state, ...(hasMembership && { membership }) },
   });
 }
