@@ -22,18 +22,19 @@ export interface WaitOptions<T> {
   readonly initial?: T;
   /** Lines for standard error about a value that is not final yet. Each line is printed once. */
   readonly progress?: (value: T, waitedMs: number) => readonly (string | undefined)[];
-  /** The command itself restarts peers, so an outage may last until the deadline. */
+  /** The command itself restarts peers and pods, such as a webhook's, so any server error may last until the deadline. */
   readonly expectsRestarts?: boolean;
 }
 
 type Attempt<T> = { readonly value: T } | { readonly outage: unknown };
 
-async function attempt<T>(request: () => Promise<T>): Promise<Attempt<T>> {
+async function attempt<T>(request: () => Promise<T>, expectsRestarts = false): Promise<Attempt<T>> {
   try {
     return { value: await request() };
   } catch (error) {
-    if (!isOutage(error)) throw error;
-    return { outage: error };
+    const isServerError = (asFailure(error).status?.code ?? 0) >= 500;
+    if (isOutage(error) || (expectsRestarts && isServerError)) return { outage: error };
+    throw error;
   }
 }
 
@@ -46,10 +47,11 @@ export async function waitFor<T>(
 ): Promise<T> {
   const { clock } = client;
   const { until, timeoutMs, timeoutText, intervalMs = POLL_INTERVAL_MS, progress } = options;
+  const { initial, expectsRestarts = false } = options;
   const startMs = clock.monotonicMs();
   const printed = new Set<string>();
   let respondedMs = startMs;
-  let outcome = options.initial === undefined ? await attempt(read) : { value: options.initial };
+  let outcome = initial === undefined ? await attempt(read, expectsRestarts) : { value: initial };
   for (;;) {
     const nowMs = clock.monotonicMs();
     const isLate = timeoutMs !== undefined && nowMs - startMs > timeoutMs;
@@ -64,11 +66,11 @@ export async function waitFor<T>(
         client.note(line);
       }
       respondedMs = nowMs;
-    } else if (options.expectsRestarts === true) {
+    } else if (expectsRestarts) {
       if (isLate) throw refused(`Timed out: ${asFailure(outcome.outage).message}`);
     } else if (isLate || nowMs - respondedMs > WAIT_OUTAGE_TIMEOUT_MS) throw outcome.outage;
     await delay(clock, intervalMs, interrupted);
-    outcome = await attempt(read);
+    outcome = await attempt(read, expectsRestarts);
   }
 }
 

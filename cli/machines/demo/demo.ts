@@ -47,15 +47,15 @@ export interface DemoOptions {
 
 /** Spreads a namespace over all zones. */
 async function spread({ api }: Client, name: string): Promise<void> {
-  // A conflict means that an earlier run of the demo created the object.
-  const ignoreConflict = (error: unknown): void => {
-    if (!isConflict(error)) throw error;
+  // An earlier run of the demo may have created the objects.
+  const ignoreExisting = (error: unknown): void => {
+    if (!alreadyExists(error)) throw error;
   };
-  await api.namespaces.create({ metadata: { name } }).catch(ignoreConflict);
+  await api.namespaces.create({ metadata: { name } }).catch(ignoreExisting);
   await api
     .placements(name)
     .create({ metadata: { name: 'placement' }, spec: { prefer: 'even' } })
-    .catch(ignoreConflict);
+    .catch(ignoreExisting);
 }
 
 async function applyExample(client: Client, namespace: string, report: (message: string) => void) {

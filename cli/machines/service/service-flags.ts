@@ -36,7 +36,7 @@ export const installSyntax: Omit<Command, 'run'> = {
 };
 
 const parseInstallFlags = (words: readonly string[]): Arguments =>
-  parseArguments({ ...installSyntax, run: () => Promise.resolve() }, words);
+  parseArguments(installSyntax, words);
 
 /** The flags in the systemd unit; none if there is no unit. */
 export const parseUnitFlags = (unit: string | undefined): Arguments =>
