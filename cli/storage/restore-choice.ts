@@ -7,7 +7,7 @@ import type { Invocation } from '../shell/command.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
 import { confirm } from '../shell/confirmation.ts';
 import { wrongUsage } from '../shell/failure.ts';
-import { neededPassphrase, passphraseFlag } from './passphrase.ts';
+import { neededPassphrase, passphraseFlag } from './passphrase-flags.ts';
 import { hasData } from './claim-data.ts';
 
 export const restoreFlags: FlagDefinitions = {

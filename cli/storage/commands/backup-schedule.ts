@@ -4,7 +4,7 @@ import type { Client } from '../../client/client.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
-import { givenPassphrase, passphraseFlag } from '../passphrase.ts';
+import { givenPassphrase, passphraseFlag } from '../passphrase-flags.ts';
 import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';
 import { volumeReports } from '../volume-reports.ts';
 

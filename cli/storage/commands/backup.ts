@@ -9,7 +9,7 @@ import { replaceFile } from '../../../runtime/index.ts';
 import type { Client } from '../../client/client.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { asFailure, EXIT, refused, unreachablePeer, wrongUsage } from '../../shell/failure.ts';
-import { givenPassphrase, passphraseFlag } from '../passphrase.ts';
+import { givenPassphrase, passphraseFlag } from '../passphrase-flags.ts';
 import { boundClaims, remoteClaims, saveClaims } from '../claim-data.ts';
 import type { SavedClaim } from '../frozen-claim.ts';
 import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';

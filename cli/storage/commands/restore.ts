@@ -11,7 +11,7 @@ import {
   refused,
   wrongUsage,
 } from '../../shell/failure.ts';
-import { neededPassphrase, passphraseFlag } from '../passphrase.ts';
+import { neededPassphrase, passphraseFlag } from '../passphrase-flags.ts';
 import {
   fullName,
   pathOf,
