@@ -78,8 +78,14 @@ export type { ClaimForecast, Forecast, WorkloadForecast } from './resources/prot
 export type { MoveSpec } from './resources/protection/move-request.ts';
 export type { VolumeMoveObject } from './resources/protection/move-resource.ts';
 export type { SurvivalReport, VolumeReport } from './resources/protection/report-resources.ts';
-export type { DeletedVolume, DeletedVolumeList } from './resources/storage/trash-resources.ts';
+export type {
+  DeletedVolume,
+  DeletedVolumeList,
+  TrashSettings,
+} from './resources/storage/trash-resources.ts';
 export type { VolumeUndeletion } from './resources/storage/undeletion-resource.ts';
+export type { BackupScheduleObject } from './resources/backup/schedule-resource.ts';
+export type { VolumeDataRequest } from './resources/backup/volume-data-resource.ts';
 export type { Gap } from './resources/protection/survival.ts';
 export type { AlertRuleObject } from './api/prometheus/rule-groups.ts';
 export { readRuleText, RULE_TEXT_LIMIT, RULES_LABEL } from './promql/rules/rule-objects.ts';

@@ -9,16 +9,18 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { replaceFile } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
-import type { Invocation } from '../shell/command.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
 import { chainOf } from './claim-chain.ts';
 import { goodCopyText, isTorn, markGood, markTorn } from './claim-copies.ts';
 import { withMountedClaim, type ClaimMount } from './claim-holder.ts';
 import { withSnapshot, type SavedClaim } from './frozen-claim.ts';
-import type { HeldClaim } from './claim-pods.ts';
-import { invocationIn, otherZoneText } from './claim-zone.ts';
+import type { HeldClaim, NamedClaim } from './claim-pods.ts';
+import { otherZoneText, contextIn } from './claim-zone.ts';
 import { unlessUnavailable, volumeReports } from './volume-reports.ts';
+import type { OperationContext } from '../client/session.ts';
+import type { StorageContext } from './storage-context.ts';
+import type { Terminal } from '../shell/terminal.ts';
+import type { VolumeReport } from '../../actors/index.ts';
 
 /** The peer's code is loaded only when needed, since the import loads all of it. */
 const load = () => import('../../actors/index.ts');
@@ -27,37 +29,28 @@ const load = () => import('../../actors/index.ts');
 const CHUNK_BYTES = 2 << 20;
 
 /** The file with the data of a claim. */
-export const fileOf = (
-  backup: string,
-  { namespace, name }: Pick<HeldClaim, 'namespace' | 'name'>,
-): string => join(`${backup}.volumes`, `${namespace}.${name}`);
+export const fileOf = (backup: string, { namespace, name }: NamedClaim): string =>
+  join(`${backup}.volumes`, `${namespace}.${name}`);
 
-const pathFor = (namespace: string): string =>
-  `/apis/skein.dev/v1/namespaces/${namespace}/volumedata`;
-
-const bodyOf = (spec: object) => ({ apiVersion: 'skein.dev/v1', kind: 'VolumeData', spec });
+const findReport = (
+  reports: readonly VolumeReport[],
+  { namespace, name }: NamedClaim,
+): VolumeReport | undefined =>
+  reports.find(({ metadata }) => metadata.namespace === namespace && metadata.name === name);
 
 /** The claims that have a volume with files, here or in another zone. */
 export async function boundClaims(client: Client): Promise<readonly SavedClaim[]> {
-  const { items } = await client.json<ApiList>({ path: '/api/v1/persistentvolumeclaims' });
+  const claims = await client.api.persistentVolumeClaims('').list();
   const reports = (await unlessUnavailable(volumeReports(client, ''))) ?? [];
   const { isAuxiliaryClaim, isRestorePending } = await load();
-  return items.flatMap((claim: ApiObject) => {
+  return claims.flatMap((claim) => {
     const { metadata, spec, status } = claim;
-    const { capacity } = (status ?? {}) as { readonly capacity?: { readonly storage?: string } };
-    const { namespace = '', name = '' } = metadata ?? {};
-    const { otherZone } =
-      reports.find((one) => one.metadata.namespace === namespace && one.metadata.name === name)
-        ?.status ?? {};
-    if (
-      spec === undefined ||
-      (spec['volumeName'] ?? otherZone) === undefined ||
-      spec['volumeMode'] === 'Block' ||
-      isAuxiliaryClaim(claim as object)
-    )
-      return [];
-    const isPending = isRestorePending(claim as object);
-    return [{ namespace, name, spec, storage: capacity?.storage ?? '0', isPending, otherZone }];
+    if (spec === undefined || spec.volumeMode === 'Block' || isAuxiliaryClaim(claim)) return [];
+    const otherZone = findReport(reports, metadata)?.status.otherZone;
+    if (spec.volumeName === undefined && otherZone === undefined) return [];
+    const { namespace, name } = metadata;
+    const storage = status?.capacity?.['storage'] ?? '0';
+    return [{ namespace, name, spec, storage, isPending: isRestorePending(claim), otherZone }];
   });
 }
 
@@ -70,7 +63,7 @@ export async function remoteClaims(
   return reports.flatMap(({ metadata: { namespace, name }, status: { otherZone, protection } }) =>
     otherZone === undefined ||
     protection === undefined ||
-    known.some((one) => one.namespace === namespace && one.name === name)
+    known.some((claim) => claim.namespace === namespace && claim.name === name)
       ? []
       : { namespace, name, spec: {}, storage: '0', isPending: false, otherZone },
   );
@@ -82,17 +75,24 @@ export interface UnsavedClaims {
   readonly skipped: readonly SavedClaim[];
 }
 
+export interface SaveOptions {
+  /** The path of the backup's file. */
+  readonly backup: string;
+  readonly passphrase: string;
+  /** Pauses the pods of a claim while it is read, unless its storage takes a snapshot. */
+  readonly freezes: boolean;
+}
+
 /** Each failure is reported, and does not hold up the other claims. */
 export async function saveClaims(
-  invocation: Invocation,
-  backup: string,
+  context: StorageContext,
   claims: readonly SavedClaim[],
-  passphrase: string,
+  { backup, passphrase, freezes }: SaveOptions,
 ): Promise<UnsavedClaims> {
-  const { terminal } = invocation;
+  const { terminal } = context;
   const { lockFor, readBackupLabel } = await load();
   const label = await readBackupLabel(backup);
-  const lock = await lockFor(passphrase);
+  const seal = { label, lock: await lockFor(passphrase), passphrase };
   await mkdir(`${backup}.volumes`, { recursive: true, mode: 0o700 });
   const failed: SavedClaim[] = [];
   const skipped: SavedClaim[] = [];
@@ -102,20 +102,14 @@ export async function saveClaims(
       // A pending claim's empty volume must not replace the backup file that holds the claim's data.
       if (claim.isPending)
         throw refused('its data has not been restored yet: run skein restore FILE --volumes');
-      const { otherZone } = claim;
-      const there =
-        otherZone === undefined
-          ? invocation
-          : await invocationIn(invocation, otherZone, claim.namespace).catch(() => undefined);
-      const held = there && otherZone !== undefined ? await claimIn(there, claim) : claim;
-      const how =
-        there &&
-        held &&
-        (await saveClaim(there, fileOf(backup, claim), held, { label, lock, passphrase }));
-      if (how === undefined) {
-        terminal.err(
-          `Skipped claim ${what}: ${otherZone === undefined ? 'it is a standby, and another zone has its current data' : otherZoneText(otherZone)}.\n`,
-        );
+      const source = await locateData(context, claim);
+      const how = source && (await saveClaim(source, fileOf(backup, claim), seal, freezes));
+      if (source === undefined || how === undefined) {
+        const why =
+          claim.otherZone === undefined
+            ? 'it is a standby, and another zone has its current data'
+            : otherZoneText(claim.otherZone);
+        terminal.err(`Skipped claim ${what}: ${why}.\n`);
         skipped.push(claim);
         continue;
       }
@@ -126,7 +120,7 @@ export async function saveClaims(
         continue;
       }
       terminal.err(`Saved the data of claim ${what}, ${how}.\n`);
-      await recordBackup(there!, claim, label.createdAt);
+      await recordBackup(source.context.client, claim, label.createdAt);
     } catch (error) {
       if (terminal.interrupted.aborted) throw error;
       failed.push(claim);
@@ -136,50 +130,48 @@ export async function saveClaims(
   return { failed, skipped };
 }
 
-const tornText = async (
-  backup: string,
-  claim: Pick<HeldClaim, 'namespace' | 'name'>,
-): Promise<string> =>
+const tornText = async (backup: string, claim: NamedClaim): Promise<string> =>
   `The copy of claim ${claim.namespace}/${claim.name} is torn: files changed while they were read, so a database may not start from it, or lose rows.${await goodCopyText(fileOf(backup, claim))}`;
 
 export async function warnIfTorn(
-  { terminal }: Invocation,
+  terminal: Terminal,
   backup: string,
-  claim: Pick<HeldClaim, 'namespace' | 'name'>,
+  claim: NamedClaim,
 ): Promise<void> {
   if (await isTorn(fileOf(backup, claim)))
     terminal.err(`Warning: ${await tornText(backup, claim)}\n`);
 }
 
-/** The claim as another zone has it; undefined if it has no volume there. */
-async function claimIn(
-  { session }: Invocation,
-  { namespace, name }: SavedClaim,
-): Promise<SavedClaim | undefined> {
-  return (await boundClaims((await session()).client)).find(
-    (one) => one.namespace === namespace && one.name === name,
+/** A claim as the zone with its current data has it. */
+interface DataSource {
+  readonly context: StorageContext;
+  readonly claim: SavedClaim;
+}
+
+/** Undefined if the other zone is unreachable, gives no access, or has no volume for the claim. */
+async function locateData(
+  context: StorageContext,
+  claim: SavedClaim,
+): Promise<DataSource | undefined> {
+  if (claim.otherZone === undefined) return { context, claim };
+  const there = await contextIn(context, claim.otherZone, claim.namespace).catch(() => undefined);
+  if (there === undefined) return undefined;
+  const found = (await boundClaims(there.client)).find(
+    ({ namespace, name }) => namespace === claim.namespace && name === claim.name,
   );
+  return found && { context: there, claim: found };
 }
 
 /** For `skein volumes`. The backup is complete without it. */
 async function recordBackup(
-  { session }: Invocation,
-  { namespace, name }: SavedClaim,
+  client: Client,
+  { namespace, name }: NamedClaim,
   time: string,
 ): Promise<void> {
   const { BACKED_UP_AT } = await load();
-  const path = `/api/v1/namespaces/${namespace}/persistentvolumeclaims/${name}`;
-  const body = { metadata: { annotations: { [BACKED_UP_AT]: time } } };
-  await (
-    await session()
-  ).client
-    .json({
-      method: 'PATCH',
-      path,
-      body,
-      contentType: 'application/merge-patch+json',
-      isQuiet: true,
-    })
+  await client.api
+    .persistentVolumeClaims(namespace)
+    .patch(name, { metadata: { annotations: { [BACKED_UP_AT]: time } } }, { isQuiet: true })
     .catch(() => undefined);
 }
 
@@ -187,25 +179,24 @@ const AT_ONE_MOMENT = 'as it was at one moment';
 
 /** Returns how the claim was read; undefined for a standby. */
 async function saveClaim(
-  invocation: Invocation,
+  { context, claim }: DataSource,
   file: string,
-  claim: SavedClaim,
   seal: Seal,
+  freezes: boolean,
 ): Promise<string | undefined> {
-  const { client } = await invocation.session();
   const { isGeoVolume } = await load();
-  const fetch = (request: ReadRequest) => fetchTo(invocation, file, { ...claim, request }, seal);
-  const path = `/api/v1/persistentvolumes/${claim.spec.volumeName}`;
-  const volume = await client.json<object>({ path }).catch((error: unknown) => {
-    if (isNotFound(error)) return {};
-    throw error;
-  });
-  if (isGeoVolume(volume)) {
+  const fetch = (request: ReadRequest) => fetchTo(context, file, { ...claim, request }, seal);
+  const { volumeName } = claim.spec;
+  const volume =
+    volumeName === undefined
+      ? undefined
+      : await context.client.api.persistentVolumes.find(volumeName);
+  if (volume !== undefined && isGeoVolume(volume)) {
     return (await fetch({ claim: claim.name, freeze: false })) ? AT_ONE_MOMENT : undefined;
   }
-  return withSnapshot(invocation, claim, async (held, isSnapshot) => {
-    const freeze = !isSnapshot && invocation.args.isSet('freeze') === true;
-    await withMountedClaim(invocation, held, (mount) => fetch({ ...mount, freeze }));
+  return withSnapshot(context, claim, async (held, isSnapshot) => {
+    const freeze = !isSnapshot && freezes;
+    await withMountedClaim(context, held, (mount) => fetch({ ...mount, freeze }));
     if (isSnapshot) return AT_ONE_MOMENT;
     return freeze ? 'while its pods were frozen' : 'file by file, while pods may have written';
   });
@@ -219,17 +210,17 @@ type Seal = Parameters<Awaited<ReturnType<typeof load>>['sealVolume']>[0] & {
 
 /** The file gets its final name only when it is complete. False for a standby, which sends no files. */
 async function fetchTo(
-  { session, terminal }: Invocation,
+  { client, terminal }: OperationContext,
   file: string,
   { namespace, name, request }: SavedClaim & { readonly request: ReadRequest },
   { passphrase, ...seal }: Seal,
 ): Promise<boolean> {
-  const { client } = await session();
   const { sealVolume, checkVolume, withTornCheck } = await load();
   const signal = terminal.interrupted;
-  const body = bodyOf(request);
+  const { apiVersion, kind, path } = client.api.volumeData(namespace);
+  const body = { apiVersion, kind, spec: request };
   // With --freeze, the peer copies all files before its response begins, hence the long timeout.
-  const asked = { method: 'POST', path: pathFor(namespace), body, timeoutMs: 600_000 };
+  const asked = { method: 'POST', path: path(), body, timeoutMs: 600_000 };
   const files = await client.stream(asked, signal);
   const type = files.headers['content-type'] ?? '';
   if (request.freeze && !type.includes('frozen')) {
@@ -253,7 +244,7 @@ async function fetchTo(
 }
 
 /** Whether the backup has the data of this claim. */
-export const hasData = (backup: string, claim: Pick<HeldClaim, 'namespace' | 'name'>): boolean =>
+export const hasData = (backup: string, claim: NamedClaim): boolean =>
   existsSync(fileOf(backup, claim));
 
 /**
@@ -261,30 +252,31 @@ export const hasData = (backup: string, claim: Pick<HeldClaim, 'namespace' | 'na
  * of the files, which may be older than the backup: a backup without volumes leaves them unchanged.
  */
 export async function fillClaim(
-  invocation: Invocation,
+  context: OperationContext,
   backup: string,
   claim: Omit<HeldClaim, 'isReadOnly'>,
   passphrase: string,
 ): Promise<string> {
-  const { client } = await invocation.session();
+  const { client, terminal } = context;
   const { openVolume, PENDING_RESTORE } = await load();
   // The files may have another passphrase, so they are opened before the claim is mounted.
   const { files, isSnapshot, createdAt } = await chainOf(fileOf(backup, claim), passphrase);
-  await warnIfTorn(invocation, backup, claim);
-  const upload = async (mount: ClaimMount, index: number): Promise<void> => {
+  await warnIfTorn(terminal, backup, claim);
+  const upload = async (mount: ClaimMount, file: string, index: number): Promise<void> => {
     const link = isSnapshot ? { index, count: files.length } : undefined;
     let offset = 0;
     const put = async (bytes: Buffer, isLast: boolean): Promise<void> => {
       const piece = { offset, data: bytes.toString('base64'), isLast, link };
-      const body = bodyOf({ ...mount, piece });
       // The response to the last chunk waits until all data is on disk.
       const timeoutMs = 600_000;
-      await client.json({ method: 'POST', path: pathFor(claim.namespace), body, timeoutMs });
+      await client.api
+        .volumeData(claim.namespace)
+        .create({ spec: { ...mount, piece } }, { timeoutMs });
       offset += bytes.length;
     };
     // Nothing is read from the file until the volume is mounted, so this function can be retried until then.
     await put(Buffer.alloc(0), false);
-    const { state, close } = await openVolume(files[index]!, passphrase);
+    const { state, close } = await openVolume(file, passphrase);
     try {
       let waiting = Buffer.alloc(0);
       for await (const chunk of state) {
@@ -300,14 +292,11 @@ export async function fillClaim(
       await close();
     }
   };
-  await withMountedClaim(invocation, { ...claim, isReadOnly: false }, async (mount) => {
-    for (const index of files.keys()) await upload(mount, index);
+  await withMountedClaim(context, { ...claim, isReadOnly: false }, async (mount) => {
+    for (const [index, file] of files.entries()) await upload(mount, file, index);
   });
-  await client.json({
-    method: 'PATCH',
-    path: `/api/v1/namespaces/${claim.namespace}/persistentvolumeclaims/${claim.name}`,
-    contentType: 'application/merge-patch+json',
-    body: { metadata: { annotations: { [PENDING_RESTORE]: null } } },
-  });
+  await client.api
+    .persistentVolumeClaims(claim.namespace)
+    .patch(claim.name, { metadata: { annotations: { [PENDING_RESTORE]: null } } });
   return createdAt;
 }

@@ -1,12 +1,19 @@
 // Finds or creates a pod that has a claim mounted, so that the peer of its node can read or write the files.
 
 import { randomBytes } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Client } from '../client/client.ts';
-import type { Invocation } from '../shell/command.ts';
-import { asFailure, isNotFound, refused } from '../shell/failure.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
-import { isPodActive, podProblem, volumeNameIn, type HeldClaim } from './claim-pods.ts';
+import { isNotFound, refused, isForbidden } from '../shell/failure.ts';
+import {
+  isPodActive,
+  podProblem,
+  volumeNameIn,
+  type HeldClaim,
+  type NamedClaim,
+} from './claim-pods.ts';
+import type { OperationContext } from '../client/session.ts';
+import type { Stored } from '../../actors/index.ts';
+import { undo } from './storage-context.ts';
+import { waitFor } from '../client/waiting.ts';
 
 /** A pod, and the name that the claim's volume has in it. */
 export interface ClaimMount {
@@ -19,18 +26,15 @@ type MountAction<T> = (mount: ClaimMount) => Promise<T>;
 
 /** Volumes may have to be provisioned, attached and checked first. */
 const MOUNT_TIMEOUT_MS = 180_000;
-export const POLL_INTERVAL_MS = 250;
 const NO_RESOURCES = { cpu: '0', memory: '0' };
-
-const podsPath = (namespace: string): string => `/api/v1/namespaces/${namespace}/pods`;
 
 /** The pods that name the claim. */
 export async function podsWith(
   client: Client,
-  { namespace, name }: Pick<HeldClaim, 'namespace' | 'name'>,
-): Promise<readonly ApiObject[]> {
-  const { items } = await client.json<ApiList>({ path: podsPath(namespace) });
-  return items.filter((pod) => volumeNameIn(pod, name) !== undefined);
+  { namespace, name }: NamedClaim,
+): Promise<readonly Stored<'Pod'>[]> {
+  const pods = await client.api.pods(namespace).list();
+  return pods.filter((pod) => volumeNameIn(pod, name) !== undefined);
 }
 
 /**
@@ -38,17 +42,17 @@ export async function podsWith(
  * Otherwise a temporary holder pod exists while `act` runs.
  */
 export async function withMountedClaim<T>(
-  invocation: Invocation,
+  context: OperationContext,
   claim: HeldClaim,
   act: MountAction<T>,
 ): Promise<T> {
-  const { client } = await invocation.session();
+  const { client } = context;
   const users = (await podsWith(client, claim)).filter(isPodActive);
-  const running = users.filter(({ status }) => status?.['phase'] === 'Running');
+  const running = users.filter(({ status }) => status?.phase === 'Running');
   // A lost machine may still have pods that are listed as running.
   const user = running.find((pod) => podProblem(pod) === undefined) ?? running[0];
   if (!claim.isReadOnly && users[0] !== undefined) {
-    return untilMounted(invocation, claim, user ?? users[0], act);
+    return untilMounted(context, claim, user ?? users[0], act);
   }
   try {
     if (user !== undefined) return await act(mountIn(user, claim));
@@ -56,35 +60,34 @@ export async function withMountedClaim<T>(
     // After a restart, a peer of 0.2.0 does not know the mounts of running pods.
     if (!isNotFound(error)) throw error;
   }
-  const node = (user?.spec?.['nodeName'] as string | undefined) ?? (await nodeOf(client, claim));
+  const node = user?.spec?.nodeName ?? (await nodeOf(client, claim));
   const holder = await createHolder(client, claim, node);
   try {
-    return await untilMounted(invocation, claim, holder, act);
+    return await untilMounted(context, claim, holder, act);
   } finally {
-    const path = `${podsPath(claim.namespace)}/${holder.metadata?.name}`;
-    await client.json({ method: 'DELETE', path }).catch((error: unknown) => {
-      if (!isNotFound(error)) throw error;
-    });
+    await undo(client, () =>
+      client.api.pods(claim.namespace).deleteIfPresent(holder.metadata.name),
+    );
   }
 }
 
-const mountIn = (pod: ApiObject, claim: HeldClaim): ClaimMount => ({
-  pod: pod.metadata?.name ?? '',
-  volume: volumeNameIn(pod, claim.name)!,
+const mountIn = (pod: Stored<'Pod'>, claim: HeldClaim): ClaimMount => ({
+  pod: pod.metadata.name,
+  volume: volumeNameIn(pod, claim.name) ?? '',
 });
 
 /** The node with the directory of a local volume. */
 async function nodeOf(client: Client, { volumeName }: HeldClaim): Promise<string | undefined> {
   if (volumeName === undefined) return undefined;
   const { nodeOfLocalVolume } = await import('../../actors/index.ts');
-  return nodeOfLocalVolume(await client.json({ path: `/api/v1/persistentvolumes/${volumeName}` }));
+  return nodeOfLocalVolume(await client.api.persistentVolumes.get(volumeName));
 }
 
 async function createHolder(
   client: Client,
   claim: HeldClaim,
   node: string | undefined,
-): Promise<ApiObject> {
+): Promise<Stored<'Pod'>> {
   const name = `skein-holds-${randomBytes(4).toString('hex')}`;
   const { holderPod } = await import('../../actors/index.ts');
   const { namespace, isReadOnly, volumeName } = claim;
@@ -99,45 +102,48 @@ async function createHolder(
     isFirstConsumer,
     companions,
   };
-  const create = (resources: object): Promise<ApiObject> =>
-    client.json({
-      method: 'POST',
-      path: podsPath(claim.namespace),
-      body: holderPod({ ...holder, resources }),
-      isQuiet: true,
-    });
+  const create = (resources: object): Promise<Stored<'Pod'>> =>
+    client.api.pods(namespace).create(holderPod({ ...holder, resources }), { isQuiet: true });
   // Tries without resources first, since a LimitRange may refuse zero; then with zero, since a ResourceQuota may refuse
   // anything else.
   return create({}).catch((error: unknown) => {
-    if (asFailure(error).status?.code !== 403) throw error;
+    if (!isForbidden(error)) throw error;
     return create({ requests: NO_RESOURCES, limits: NO_RESOURCES });
   });
 }
 
+type MountAttempt<T> =
+  | { readonly type: 'done'; readonly value: T }
+  | { readonly type: 'failed'; readonly error: unknown }
+  | { readonly type: 'not-mounted'; readonly pod: Stored<'Pod'> };
+
 /** The pod's containers need not start: volumes are mounted before that. */
 async function untilMounted<T>(
-  { session, terminal }: Invocation,
+  { client, terminal }: OperationContext,
   claim: HeldClaim,
-  pod: ApiObject,
+  pod: Stored<'Pod'>,
   act: MountAction<T>,
 ): Promise<T> {
-  const { client } = await session();
   const mount = mountIn(pod, claim);
-  for (const deadlineMs = Date.now() + MOUNT_TIMEOUT_MS; ;) {
+  const attempt = async (): Promise<MountAttempt<T>> => {
     try {
-      return await act(mount);
+      return { type: 'done', value: await act(mount) };
     } catch (error) {
-      if (!isNotFound(error)) throw error;
+      // Not thrown, because the wait would repeat `act` after an outage, when it may have written a part of the data.
+      if (!isNotFound(error)) return { type: 'failed', error };
     }
-    const current = await client.json<ApiObject>({
-      path: `${podsPath(claim.namespace)}/${mount.pod}`,
-    });
-    const isPending = current.spec?.['nodeName'] === undefined && podProblem(current) !== undefined;
-    if (isPending) client.note(`Waiting for claim ${claim.name}: ${podProblem(current)}`);
-    if (!isPodActive(current) || Date.now() > deadlineMs) {
-      const why = podProblem(current) ?? 'the pod has ended';
-      throw refused(`Claim ${claim.name} is not mounted for pod ${mount.pod}: ${why}`);
-    }
-    await delay(POLL_INTERVAL_MS, undefined, { signal: terminal.interrupted });
-  }
+    const current = await client.api.pods(claim.namespace).get(mount.pod);
+    const problem = podProblem(current);
+    if (current.spec?.nodeName === undefined && problem !== undefined)
+      client.note(`Waiting for claim ${claim.name}: ${problem}`);
+    return { type: 'not-mounted', pod: current };
+  };
+  const last = await waitFor(client, terminal.interrupted, attempt, {
+    until: (outcome) => outcome.type !== 'not-mounted' || !isPodActive(outcome.pod),
+    timeoutMs: MOUNT_TIMEOUT_MS,
+  });
+  if (last.type === 'done') return last.value;
+  if (last.type === 'failed') throw last.error;
+  const why = podProblem(last.pod) ?? 'the pod has ended';
+  throw refused(`Claim ${claim.name} is not mounted for pod ${mount.pod}: ${why}`);
 }

@@ -4,10 +4,14 @@ import type { DeletedVolume, DeletedVolumeList } from '../../actors/index.ts';
 import { groupBy } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
 import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
-import type { Invocation } from '../shell/command.ts';
 import { agoText } from '../shell/durations.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';
-import { skeinPath } from './volume-reports.ts';
+import type { StorageContext } from './storage-context.ts';
+
+export interface TrashContext extends StorageContext {
+  /** Whether only the zone of `client` is asked. */
+  readonly isOneZone: boolean;
+}
 
 export interface ZoneClient {
   /** Empty if only one zone is asked. */
@@ -23,9 +27,12 @@ export interface Copy extends DeletedVolume {
   readonly listedMs: number;
 }
 
+type ZoneResult<T> = ZoneClient & { readonly value: T };
+
 /** The results of the zones that responded. */
 export interface ZoneResults<T> {
-  readonly results: readonly (ZoneClient & { readonly value: T })[];
+  /** The own zone comes first. */
+  readonly results: readonly [ZoneResult<T>, ...ZoneResult<T>[]];
   /** A sentence for each other zone. */
   readonly failures: readonly string[];
 }
@@ -33,28 +40,26 @@ export interface ZoneResults<T> {
 export interface Trash {
   /** The newest data of each claim comes first. */
   readonly copies: readonly Copy[];
-  readonly zones: readonly ZoneClient[];
+  /** The own zone comes first. */
+  readonly zones: readonly [ZoneClient, ...ZoneClient[]];
   /** A sentence for each machine or zone whose copies are unknown. */
   readonly unknown: readonly string[];
   /** The volumes on machines that responded that may be about to reach the trash. */
   readonly pending: DeletedVolumeList['pending'];
 }
 
-export const DELETED_VOLUMES_PATH = skeinPath('', 'deletedvolumes');
-
 const OLD_PEER =
   'the peer runs a release that has no trash: upgrade it, or ask another one with --peer';
 
-/** Asks every zone, or the one that --zone names. Throws if the session's own zone fails. */
+/** Asks every zone, or only one. Throws if the session's own zone fails. */
 export async function askZones<T>(
-  { args, session }: Pick<Invocation, 'args' | 'session'>,
+  { client, inZone, isOneZone }: TrashContext,
   ask: (client: Client) => Promise<T>,
 ): Promise<ZoneResults<T>> {
-  const { client, inZone } = await session();
   const value = await ask(client).catch((error: unknown) => {
     throw isNotFound(error) ? refused(`Cannot use the trash: ${OLD_PEER}.`) : error;
   });
-  const known = args.text('zone') === undefined ? await knownZones(client) : [];
+  const known = isOneZone ? [] : await knownZones(client);
   const own = known.length > 1 ? ownZoneOf(known) : undefined;
   const others = known.length > 1 ? known.filter((zone) => zone !== own) : [];
   const outcomes = await Promise.all(
@@ -79,12 +84,12 @@ export async function askZones<T>(
 
 export const placeOf = (zone: string, node: string): string => (zone ? `${zone}/${node}` : node);
 
-export async function readTrash(invocation: Pick<Invocation, 'args' | 'session'>): Promise<Trash> {
-  const { results, failures } = await askZones(invocation, (client) =>
-    client.json<DeletedVolumeList>({ path: DELETED_VOLUMES_PATH, isOfOwnZone: true }),
+export async function readTrash(context: TrashContext): Promise<Trash> {
+  const { results, failures } = await askZones(context, (client) =>
+    client.api.deletedVolumes.listing({ isOfOwnZone: true }),
   );
   const copies = results.flatMap(({ zone, client, value }) =>
-    value.items.map((one) => ({ ...one, zone, listedMs: client.clock.wallMs() })),
+    value.items.map((volume) => ({ ...volume, zone, listedMs: client.clock.wallMs() })),
   );
   const machines = results.flatMap(({ zone, value }) =>
     value.unknown.map(({ node, why }) => `machine ${placeOf(zone, node)}: ${why}`),
@@ -151,8 +156,11 @@ export function copyWithId(trash: Pick<Trash, 'copies'>, id: string): Copy {
 export const zoneOfCopy = ({ zones }: Trash, copy: Copy): ZoneClient =>
   zones.find(({ zone }) => zone === copy.zone)!;
 
-export const pathOfCopy = ({ metadata }: Copy): string =>
-  `${DELETED_VOLUMES_PATH}/${metadata.name}`;
+/** The copies of a namespace; of all for undefined. */
+export const copiesIn = ({ copies }: Trash, namespace: string | undefined): readonly Copy[] =>
+  copies.filter(({ status }) => namespace === undefined || status.origin?.namespace === namespace);
+
+export const copyLine = (copy: Copy): string => `${claimOfCopy(copy)}: ${copyText(copy)}\n`;
 
 const NAMES_LIMIT = 5;
 

@@ -3,22 +3,19 @@
 //   snapshot --ready--> a claim that begins with it --read--> both deleted
 
 import { randomBytes } from 'node:crypto';
-import type { Invocation } from '../shell/command.ts';
-import { pathOf, type Resource } from '../client/resources.ts';
+import type { Resource } from '../client/resources.ts';
 import { waitUntil, type ApiObject } from '../client/watch.ts';
-import type { HeldClaim } from './claim-pods.ts';
+import type { HeldClaim, NamedClaim } from './claim-pods.ts';
+import type { PersistentVolumeClaimSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { OperationContext } from '../client/session.ts';
+import { type StorageContext, undo } from './storage-context.ts';
+import type { VolumeSnapshot } from '../client/api/storage-resources.ts';
 
-const SNAPSHOT_MS = 120_000;
+const SNAPSHOT_TIMEOUT_MS = 120_000;
 const GROUP = 'snapshot.storage.k8s.io';
 
-export interface SavedClaim {
-  readonly namespace: string;
-  readonly name: string;
-  readonly spec: {
-    readonly volumeName?: string;
-    readonly storageClassName?: string;
-    readonly accessModes?: readonly string[];
-  };
+export interface SavedClaim extends NamedClaim {
+  readonly spec: PersistentVolumeClaimSpec;
   /** The capacity of the claim's volume. */
   readonly storage: string;
   /** True while the claim's data has not been restored from a backup yet. */
@@ -27,81 +24,62 @@ export interface SavedClaim {
   readonly otherZone?: string | undefined;
 }
 
-interface SnapshotStatus {
-  readonly readyToUse?: boolean;
-  readonly error?: { readonly message?: string };
-}
-
 /** `act` gets the claim itself if no snapshot can be taken of it. */
 export async function withSnapshot<T>(
-  invocation: Invocation,
+  context: StorageContext,
   claim: SavedClaim,
   act: (claim: HeldClaim, isFrozen: boolean) => Promise<T>,
 ): Promise<T> {
-  const { client, resources } = await invocation.session();
-  const known = await resources();
-  const snapshots = known.ofKind(`${GROUP}/v1`, 'VolumeSnapshot');
+  const { client } = context;
   const { namespace } = claim;
+  const snapshots = client.api.volumeSnapshots(namespace);
+  const resource = (await context.resources()).ofKind(snapshots.apiVersion, snapshots.kind);
   const live = { namespace, name: claim.name, isReadOnly: true, volumeName: claim.spec.volumeName };
-  if (snapshots === undefined) return act(live, false);
-  const claims = known.named('persistentvolumeclaims');
+  if (resource === undefined) return act(live, false);
+
+  const claims = client.api.persistentVolumeClaims(namespace);
   const name = `skein-backup-${randomBytes(4).toString('hex')}`;
-  const remove = (resource: Resource): Promise<unknown> =>
-    client.json({ method: 'DELETE', path: pathOf(resource, namespace, name) });
-  await client.json({
-    method: 'POST',
-    path: pathOf(snapshots, namespace),
-    body: {
-      apiVersion: `${GROUP}/v1`,
-      kind: 'VolumeSnapshot',
-      metadata: { name },
-      spec: { source: { persistentVolumeClaimName: claim.name } },
-    },
+  await snapshots.create({
+    metadata: { name },
+    spec: { source: { persistentVolumeClaimName: claim.name } },
   });
   try {
-    if (!(await isTaken(invocation, snapshots, namespace, name))) return await act(live, false);
+    if (!(await isTaken(context, resource, namespace, name))) return await act(live, false);
     const { storageClassName, accessModes } = claim.spec;
-    await client.json({
-      method: 'POST',
-      path: pathOf(claims, namespace),
-      body: {
-        apiVersion: 'v1',
-        kind: 'PersistentVolumeClaim',
-        metadata: { name },
-        spec: {
-          storageClassName,
-          accessModes,
-          resources: { requests: { storage: claim.storage } },
-          dataSource: { apiGroup: GROUP, kind: 'VolumeSnapshot', name },
-        },
+    await claims.create({
+      metadata: { name },
+      spec: {
+        storageClassName,
+        accessModes,
+        resources: { requests: { storage: claim.storage } },
+        dataSource: { apiGroup: GROUP, kind: snapshots.kind, name },
       },
     });
     try {
       return await act({ namespace, name, isReadOnly: true }, true);
     } finally {
-      await remove(claims);
+      await undo(client, () => claims.deleteIfPresent(name));
     }
   } finally {
-    await remove(snapshots);
+    await undo(client, () => snapshots.deleteIfPresent(name));
   }
 }
 
 /** False if the storage cannot take a snapshot, or not in time. */
 async function isTaken(
-  { session, terminal }: Invocation,
+  { client, terminal }: OperationContext,
   resource: Resource,
   namespace: string,
   name: string,
 ): Promise<boolean> {
-  const { client } = await session();
   let isReady = false;
   const isDecided = (snapshot: ApiObject | undefined): boolean => {
-    const { readyToUse = false, error } = (snapshot?.status ?? {}) as SnapshotStatus;
+    const { readyToUse = false, error } = (snapshot as VolumeSnapshot | undefined)?.status ?? {};
     isReady = readyToUse;
     return snapshot === undefined || readyToUse || error !== undefined;
   };
   const { interrupted } = terminal;
-  const wait = { resource, namespace, name, timeoutMs: SNAPSHOT_MS, interrupted };
+  const wait = { resource, namespace, name, timeoutMs: SNAPSHOT_TIMEOUT_MS, interrupted };
   await waitUntil(client, wait, isDecided, `snapshot ${name}`).catch((error: unknown) => {
     if (interrupted.aborted) throw error;
   });

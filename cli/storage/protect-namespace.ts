@@ -1,48 +1,44 @@
 // Brings a namespace to its survival goal: stores the goal, spreads the namespace, converts its claims, and waits.
 
-import type {
-  Gap,
-  PlacementSpec,
-  SurvivalGoal,
-  SurvivalReport,
-  VolumeMoveObject,
+import {
+  type Gap,
+  type SurvivalGoal,
+  type VolumeMoveObject,
+  GOAL_CLASSES,
+  SURVIVE,
 } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
-import { delay, portsOf } from '../client/command-ports.ts';
-import type { Invocation } from '../shell/command.ts';
 import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
-import { followMove, startMove } from './volume-moves.ts';
-import { skeinPath } from './volume-reports.ts';
+import { followMove, startMove, oldDataText } from './volume-moves.ts';
 import { spreadNamespace } from '../zones/spreading.ts';
+import {
+  type Goal,
+  type Protection,
+  type Survival,
+  gapsText,
+  planText,
+} from './protection-text.ts';
+import type { OperationContext } from '../client/session.ts';
+import { type StorageContext, withOwnNotes } from './storage-context.ts';
+import { waitFor } from '../client/waiting.ts';
 
 const POLL_INTERVAL_MS = 500;
 /** Workloads that have just restarted, and zones that have just got the namespace, report after a moment. */
 const SETTLE_MS = 5_000;
 
-export type Survival = SurvivalReport['status'];
-
-export interface Goal {
-  readonly namespace: string;
-  readonly survive: SurvivalGoal;
-  readonly maxDataLoss?: string | undefined;
-}
-
 export async function survivalOf(client: Client, { namespace, survive }: Goal): Promise<Survival> {
-  const path = `${skeinPath(namespace, 'survivalreports')}/${survive}`;
-  const { status } = await client.json<SurvivalReport>({ path }).catch((error: unknown) => {
-    throw isNotFound(error)
-      ? refused(
-          'This peer runs a release that cannot protect namespaces: upgrade the cluster first.',
-        )
-      : error;
-  });
+  const { status } = await client.api
+    .survivalReports(namespace)
+    .get(survive)
+    .catch((error: unknown) => {
+      throw isNotFound(error)
+        ? refused(
+            'This peer runs a release that cannot protect namespaces: upgrade the cluster first.',
+          )
+        : error;
+    });
   return status;
 }
-
-export const gapsText = (gaps: readonly Gap[]): string =>
-  gaps
-    .map(({ why, remedy }) => `  ${why}\n${remedy === undefined ? '' : `    ${remedy}\n`}`)
-    .join('');
 
 export function refuseUnless(prerequisites: readonly Gap[], { namespace, survive }: Goal): void {
   if (prerequisites.length > 0)
@@ -51,18 +47,24 @@ export function refuseUnless(prerequisites: readonly Gap[], { namespace, survive
     );
 }
 
+export async function requireNamespace(client: Client, namespace: string): Promise<void> {
+  await client.api.namespaces.get(namespace).catch((error: unknown) => {
+    if (isNotFound(error))
+      throw refused(
+        `This zone has no namespace ${JSON.stringify(namespace)}. If another zone has it, add --zone NAME. Otherwise deploy first, or run: skein create namespace ${namespace}`,
+      );
+    if (!isForbidden(error)) throw error;
+  });
+}
+
 /** Removes the goal for undefined. */
 export async function storeGoal(
-  { terminal }: Invocation,
   client: Client,
   namespace: string,
   survive: SurvivalGoal | undefined,
 ): Promise<void> {
-  const { SURVIVE } = await portsOf(terminal).loadModule(import('../../actors/index.ts'));
-  const body = { metadata: { annotations: { [SURVIVE]: survive ?? null } } };
-  const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}`;
-  await client
-    .json({ method: 'PATCH', path, body, contentType: 'application/merge-patch+json' })
+  await client.api.namespaces
+    .patch(namespace, { metadata: { annotations: { [SURVIVE]: survive ?? null } } })
     .catch((error: unknown) => {
       if (!isForbidden(error)) throw error;
       throw refused(
@@ -73,27 +75,20 @@ export async function storeGoal(
 
 /** Stores the goal, and spreads the namespace for it. Neither stops a pod, and new claims then get the goal's class. */
 export async function adoptGoal(
-  invocation: Invocation,
-  client: Client,
+  context: OperationContext,
   goal: Goal,
   { storedGoal }: Survival,
 ): Promise<void> {
+  const { client } = context;
   const { namespace, survive, maxDataLoss } = goal;
-  if (storedGoal !== survive) await storeGoal(invocation, client, namespace, survive);
+  if (storedGoal !== survive) await storeGoal(client, namespace, survive);
   if (survive !== 'zone') return;
-  const { items } = await client.json<{
-    readonly items: readonly { readonly spec: PlacementSpec }[];
-  }>({ path: skeinPath(namespace, 'placements') });
-  const { singleWriters, jobs, zones, maxDataLoss: present } = items[0]?.spec ?? {};
+  const [placement] = await client.api.placements(namespace).list();
+  const { singleWriters, jobs, zones, maxDataLoss: present } = placement?.spec ?? {};
   const isAlone = zones?.length === 1;
-  if (
-    singleWriters === 'move' &&
-    jobs === 'anywhere' &&
-    !isAlone &&
-    (maxDataLoss ?? present) === present
-  )
-    return;
-  const context = { client: (await invocation.session()).client, terminal: invocation.terminal };
+  const failsOver = singleWriters === 'move' && jobs === 'anywhere';
+  const keepsLimit = maxDataLoss === undefined || maxDataLoss === present;
+  if (failsOver && keepsLimit && !isAlone) return;
   // The report that follows says what is still missing, so the outcomes are not printed.
   if (isAlone) await spreadNamespace(context, { namespace });
   await spreadNamespace(context, {
@@ -102,13 +97,17 @@ export async function adoptGoal(
   });
 }
 
-/** The claims that need the goal's class, each group with a client of the zone that has its data. */
-export async function conversionsOf(
-  { session }: Invocation,
+/** Claims that need the goal's class and move together, with a client of the zone that has their data. */
+interface Conversion {
+  readonly client: Client;
+  readonly claims: readonly string[];
+}
+
+async function listConversions(
+  { client, inZone }: StorageContext,
   goal: Goal,
   here: Survival,
-): Promise<readonly { readonly client: Client; readonly claims: readonly string[] }[]> {
-  const { client, inZone } = await session();
+): Promise<readonly Conversion[]> {
   const there = (here.otherZones ?? []).map(async (zone) => {
     const other = await inZone(zone);
     return (await survivalOf(other, goal)).conversions.map((claims) => ({ client: other, claims }));
@@ -117,72 +116,90 @@ export async function conversionsOf(
   const settled = await Promise.allSettled(there);
   return [
     ...here.conversions.map((claims) => ({ client, claims })),
-    ...settled.flatMap((one) => (one.status === 'fulfilled' ? one.value : [])),
+    ...settled.flatMap((zone) => (zone.status === 'fulfilled' ? zone.value : [])),
   ];
 }
 
 /** Checks all moves first. Then moves one group after the other, so that the replicas of a database stop in turn. */
-export async function convertClaims(
-  invocation: Invocation,
+async function convertClaims(
+  context: StorageContext,
   goal: Goal,
   survival: Survival,
   onMoved: (move: VolumeMoveObject) => void,
 ): Promise<void> {
-  const { GOAL_CLASSES } = await portsOf(invocation.terminal).loadModule(
-    import('../../actors/index.ts'),
-  );
-  const conversions = await conversionsOf(invocation, goal, survival);
-  const start = (
-    { client, claims }: (typeof conversions)[number],
-    isDryRun: boolean,
-  ): Promise<VolumeMoveObject> =>
-    startMove(
-      client,
-      goal.namespace,
-      { claims: [...claims], storageClassName: GOAL_CLASSES[goal.survive] },
-      isDryRun,
-    );
+  const conversions = await listConversions(context, goal, survival);
+  const storageClassName = GOAL_CLASSES[goal.survive];
+  const start = ({ client, claims }: Conversion, isDryRun: boolean): Promise<VolumeMoveObject> =>
+    startMove(client, goal.namespace, { claims: [...claims], storageClassName }, isDryRun);
   for (const conversion of conversions) await start(conversion, true);
-  for (const conversion of conversions)
-    onMoved(
-      await followMove(conversion.client, await start(conversion, false), invocation.terminal),
-    );
-}
-
-/** Resolves when the goal is met, when waiting would not help, or at the timeout. */
-export async function awaitGoal(
-  { terminal }: Invocation,
-  client: Client,
-  goal: Goal,
-  timeoutMs: number,
-): Promise<Survival> {
-  const printed = new Set<string>();
-  for (const startMs = client.clock.monotonicMs(); ;) {
-    const survival = await survivalOf(client, goal);
-    const waitedMs = client.clock.monotonicMs() - startMs;
-    const pending = survival.gaps.find(({ isTemporary }) => isTemporary === true);
-    if (survival.isMet || waitedMs >= timeoutMs || (pending === undefined && waitedMs >= SETTLE_MS))
-      return survival;
-    if (pending !== undefined && waitedMs >= SETTLE_MS && !printed.has(pending.why)) {
-      terminal.err(`Waiting: ${pending.why}\n`);
-      printed.add(pending.why);
-    }
-    await delay(client.clock, POLL_INTERVAL_MS, terminal.interrupted);
+  for (const conversion of conversions) {
+    const started = await start(conversion, false);
+    onMoved(await followMove({ ...context, client: conversion.client }, started));
   }
 }
 
-export function verdictText(
-  { namespace, survive }: Goal,
-  { isMet, claims, workloads, prerequisites, gaps, otherZones = [] }: Survival,
-): string {
-  if (!isMet)
-    return `${namespace} does not survive the loss of every ${survive}:\n${gapsText([...prerequisites, ...gaps])}`;
-  if (survive === 'machine' && otherZones.length > 0)
-    return `${namespace} survives the loss of any one machine of this zone. Its pods and data in ${otherZones.join(', ')} were not checked: add --zone NAME.\n`;
-  if (claims.length + workloads.length === 0)
-    return `${namespace} is empty. What you deploy there is set up to survive the loss of a ${survive}.\n`;
-  const loss = claims.some(({ loses }) => loses === 'recent')
-    ? 'loses only the writes since the last snapshot, usually up to 10 s'
-    : 'loses no data';
-  return `${namespace} survives the loss of any one ${survive}, and ${loss}.\n`;
+const temporaryGap = ({ gaps }: Survival): Gap | undefined =>
+  gaps.find(({ isTemporary }) => isTemporary === true);
+
+/** Resolves when the goal is met, when waiting would not help, or at the timeout. */
+function awaitGoal(context: OperationContext, goal: Goal, timeoutMs: number): Promise<Survival> {
+  const { client, terminal } = context;
+  const settledMs = client.clock.monotonicMs() + SETTLE_MS;
+  const hasSettled = (): boolean => client.clock.monotonicMs() >= settledMs;
+  return waitFor(withOwnNotes(context), terminal.interrupted, () => survivalOf(client, goal), {
+    until: (survival) => survival.isMet || (hasSettled() && temporaryGap(survival) === undefined),
+    timeoutMs,
+    intervalMs: POLL_INTERVAL_MS,
+    progress: (survival) => {
+      const gap = temporaryGap(survival);
+      return gap !== undefined && hasSettled() ? [`Waiting: ${gap.why}`] : [];
+    },
+  });
+}
+
+async function printPlan(context: StorageContext, goal: Goal, survival: Survival): Promise<void> {
+  context.terminal.err(planText(goal, survival, await listConversions(context, goal, survival)));
+}
+
+/** Changes nothing. Prints the plan for `survive`; without it, checks the stored goal. */
+export async function checkProtection(
+  context: StorageContext,
+  namespace: string,
+  survive: SurvivalGoal | undefined,
+): Promise<Protection> {
+  const { client, terminal } = context;
+  const { storedGoal } = await survivalOf(client, { namespace, survive: 'machine' });
+  const goal = { namespace, survive: survive ?? storedGoal ?? 'machine' } as const;
+  const survival = await survivalOf(client, goal);
+  if (survive !== undefined) await printPlan(context, goal, survival);
+  else if (storedGoal === undefined)
+    terminal.err(
+      `${namespace} has no goal. To set one, add --survive machine or --survive zone.\n`,
+    );
+  return { goal, survival, moves: [] };
+}
+
+/** Does all that the goal needs. `timeoutMs` limits only the wait for replicas, standbys and images. */
+export async function protectNamespace(
+  context: StorageContext,
+  goal: Goal,
+  timeoutMs: number,
+): Promise<Protection> {
+  const { client, terminal } = context;
+  const before = await survivalOf(client, goal);
+  refuseUnless(before.prerequisites, goal);
+  await printPlan(context, goal, before);
+  await adoptGoal(context, goal, before);
+  // Only now can the other zones be asked what they lack.
+  const spread = await survivalOf(client, goal);
+  refuseUnless(spread.prerequisites, goal);
+  const moves: VolumeMoveObject[] = [];
+  try {
+    await convertClaims(context, goal, spread, (move) => moves.push(move));
+    return { goal, survival: await awaitGoal(context, goal, timeoutMs), moves };
+  } catch (error) {
+    // The moves that have finished have left their old volumes behind.
+    for (const move of moves) terminal.err(oldDataText(move));
+    throw error;
+  }
 }

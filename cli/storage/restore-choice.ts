@@ -1,58 +1,18 @@
-// The prompts of `skein up --restore`: the passphrase, and the confirmation that the old machines are gone.
+// Shows what `skein up --restore` would bring back from a backup, before the user chooses to go on.
 
-import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
-import type { HostOptions } from '../../actors/index.ts';
-import type { Invocation } from '../shell/command.ts';
-import type { FlagDefinitions } from '../shell/flags.ts';
-import { confirm } from '../shell/confirmation.ts';
-import { wrongUsage } from '../shell/failure.ts';
-import { neededPassphrase, passphraseFlag } from './passphrase-flags.ts';
 import { hasData } from './claim-data.ts';
+import type { Terminal } from '../shell/terminal.ts';
 
-export const restoreFlags: FlagDefinitions = {
-  restore: {
-    value: 'FILE',
-    help: 'restore a lost cluster from a backup',
-  },
-  ...passphraseFlag,
-  yes: { help: 'with --restore: confirm that the old machines are permanently gone' },
-};
-
-const QUESTION =
-  'If one of them is still running, single-writer pods will run twice.\n' +
-  'Are all of them permanently gone? Type yes: ';
-
-/**
- * Adds the answers for --restore to the options. A data directory that already has a member needs neither passphrase
- * nor confirmation.
- */
-export async function withRestoration(
-  invocation: Invocation,
-  options: HostOptions,
-): Promise<HostOptions> {
-  const restore = await restoreChoice(invocation, options);
-  return restore === undefined ? options : { ...options, restore };
-}
-
-async function restoreChoice(
-  invocation: Invocation,
-  { dataDirectory, join: joining }: HostOptions,
-): Promise<HostOptions['restore']> {
-  const { args, terminal } = invocation;
-  const given = args.text('restore');
-  if (given === undefined) return undefined;
-  if (joining !== undefined) {
-    throw wrongUsage(
-      'A cluster is restored on one peer, and the others join it afterwards: omit --join or the address.',
-      'up',
-    );
-  }
-  const file = resolve(terminal.directory, given);
-  if (existsSync(join(dataDirectory, 'membership.json'))) return { file };
+/** Checks the backup and describes it. Resolves with the passphrase, which is asked for only if the file is a backup. */
+export async function previewRestoration(
+  terminal: Terminal,
+  file: string,
+  given: string,
+  askPassphrase: () => Promise<string>,
+): Promise<string> {
   const { checkBackup, homeNamespacesIn, readBackupLabel } = await import('../../actors/index.ts');
   const { cluster, zone, createdAt } = await readBackupLabel(file);
-  const passphrase = await neededPassphrase(args, terminal);
+  const passphrase = await askPassphrase();
   const { peers, claims } = await checkBackup(file, passphrase);
   const machines = peers
     .map(({ name, addresses }) => `  ${name} ${addresses.join(' ')}\n`)
@@ -63,8 +23,7 @@ async function restoreChoice(
   terminal.err(machines);
   terminal.err(claimsText(given, file, claims));
   terminal.err(zonesText(zone, await homeNamespacesIn(file, passphrase)));
-  if (args.isSet('yes') !== true) await agree(invocation);
-  return { file, passphrase };
+  return passphrase;
 }
 
 /** `claims` are NAMESPACE/NAME. */
@@ -94,13 +53,3 @@ const zonesText = (zone: string, namespaces: readonly string[]): string =>
       `  to keep it: skein evacuate ${zone}, and after the namespaces have moved, skein zones open ${zone}\n` +
       '  to roll it back: skein zones accept NAMESPACE, in each other zone\n' +
       'Zones that still run release 0.2.0 roll back at once: upgrade them first.\n';
-
-async function agree({ terminal }: Invocation): Promise<void> {
-  if (!terminal.isInteractive) {
-    throw wrongUsage(
-      'Cannot ask for confirmation without a terminal: add --yes if the old machines are gone.',
-      'up',
-    );
-  }
-  await confirm(terminal, QUESTION);
-}

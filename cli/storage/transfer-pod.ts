@@ -3,15 +3,21 @@
 
 import { randomBytes } from 'node:crypto';
 import { Writable } from 'node:stream';
-import { setTimeout as delay } from 'node:timers/promises';
-import type { Pod, PodSpec, ResourceRequirements } from 'kubernetes-types/core/v1.d.ts';
+import type {
+  ContainerState,
+  Pod,
+  PodSpec,
+  ResourceRequirements,
+} from 'kubernetes-types/core/v1.d.ts';
 import type { Client } from '../client/client.ts';
-import type { ApiObject } from '../client/watch.ts';
-import { asFailure, isNotFound, refused } from '../shell/failure.ts';
+import { asFailure, refused, isForbidden } from '../shell/failure.ts';
 import { runExec, type ExecStreams } from '../client/streams/exec-socket.ts';
 import { pathTo } from '../client/streams/joined-terminal.ts';
-import { podsWith, POLL_INTERVAL_MS } from './claim-holder.ts';
-import { podProblem } from './claim-pods.ts';
+import { podsWith } from './claim-holder.ts';
+import { podProblem, hasPodEnded } from './claim-pods.ts';
+import type { Stored } from '../../actors/index.ts';
+import { UNDO_TIMEOUT_MS } from './storage-context.ts';
+import { cleanUp, waitFor } from '../client/waiting.ts';
 
 const TRANSFER_LABEL = 'skein.dev/volume-transfer';
 /** Volumes may have to be provisioned, attached and checked first. */
@@ -46,48 +52,38 @@ export interface TransferPod {
   readonly checkAlone: () => Promise<void>;
 }
 
-const podsPath = ({ namespace }: TransferTarget): string => `/api/v1/namespaces/${namespace}/pods`;
-const nameOf = ({ metadata }: ApiObject): string => metadata?.name ?? '';
-
-const hasEnded = ({ status }: ApiObject): boolean =>
-  ['Succeeded', 'Failed'].includes(String(status?.['phase']));
-
-const podsOf = ({ client, namespace, claim }: TransferTarget): Promise<readonly ApiObject[]> =>
+const podsOf = ({ client, namespace, claim }: TransferTarget): Promise<readonly Stored<'Pod'>[]> =>
   podsWith(client, { namespace, name: claim });
 
 /** A pod that is being deleted may still write. */
-const usersOf = async (target: TransferTarget): Promise<readonly ApiObject[]> =>
-  (await podsOf(target)).filter((pod) => !hasEnded(pod));
+const usersOf = async (target: TransferTarget): Promise<readonly Stored<'Pod'>[]> =>
+  (await podsOf(target)).filter((pod) => !hasPodEnded(pod));
 
-function refuseUsers({ claim, namespace }: TransferTarget, users: readonly ApiObject[]): void {
+function refuseUsers({ claim, namespace }: TransferTarget, users: readonly Stored<'Pod'>[]): void {
   if (users.length === 0) return;
   throw refused(
-    `Volume ${claim} is in use by ${users.map(nameOf).join(', ')}. Stop them with \`skein compose stop\` or \`skein scale\`, and retry when \`skein get pods -n ${namespace}\` no longer lists them.`,
+    `Volume ${claim} is in use by ${users.map(({ metadata }) => metadata.name).join(', ')}. Stop them with \`skein compose stop\` or \`skein scale\`, and retry when \`skein get pods -n ${namespace}\` no longer lists them.`,
   );
 }
 
-const isTransfer = ({ metadata }: ApiObject): boolean =>
-  metadata?.labels?.[TRANSFER_LABEL] !== undefined;
-
-async function removePod(target: TransferTarget, name: string): Promise<void> {
-  await target.client
-    .json({ method: 'DELETE', path: `${podsPath(target)}/${name}` })
-    .catch((error: unknown) => {
-      if (!isNotFound(error)) throw error;
-    });
-}
+const isTransfer = ({ metadata }: Stored<'Pod'>): boolean =>
+  metadata.labels?.[TRANSFER_LABEL] !== undefined;
 
 /** Refuses a claim that an application uses, and waits for the end of other transfers. */
 async function untilUnused(target: TransferTarget): Promise<void> {
-  for (const endMs = performance.now() + START_TIMEOUT_MS; ;) {
+  const readTransfers = async (): Promise<readonly Stored<'Pod'>[]> => {
     const users = await usersOf(target);
     refuseUsers(
       target,
-      performance.now() > endMs ? users : users.filter((pod) => !isTransfer(pod)),
+      users.filter((pod) => !isTransfer(pod)),
     );
-    if (users.length === 0) return;
-    await delay(POLL_INTERVAL_MS, undefined, { signal: target.interrupted });
-  }
+    return users;
+  };
+  const remaining = await waitFor(target.client, target.interrupted, readTransfers, {
+    until: (transfers) => transfers.length === 0,
+    timeoutMs: START_TIMEOUT_MS,
+  });
+  refuseUsers(target, remaining);
 }
 
 function podOf(
@@ -128,17 +124,14 @@ function podOf(
 async function createPod(target: TransferTarget, name: string): Promise<void> {
   const { BUILT_IN_TAR_IMAGE: image } = await import('../../actors/index.ts');
   const create = (resources: ResourceRequirements): Promise<unknown> =>
-    target.client.json({
-      method: 'POST',
-      path: podsPath(target),
-      body: podOf(target, { name, image }, resources),
-      isQuiet: true,
-    });
+    target.client.api
+      .pods(target.namespace)
+      .create(podOf(target, { name, image }, resources), { isQuiet: true });
   const none = { cpu: '0', memory: '0' };
   await create({})
     .catch((error: unknown) => {
       // A ResourceQuota may demand resources.
-      if (asFailure(error).status?.code !== 403) throw error;
+      if (!isForbidden(error)) throw error;
       return create({ requests: none, limits: none });
     })
     .catch((error: unknown) => {
@@ -150,26 +143,38 @@ async function createPod(target: TransferTarget, name: string): Promise<void> {
     });
 }
 
-async function untilRunning(target: TransferTarget, name: string): Promise<void> {
-  for (const startMs = performance.now(); ;) {
-    const pod = await target.client.json<Pod & ApiObject>({ path: `${podsPath(target)}/${name}` });
-    const { running, waiting, terminated } = pod.status?.containerStatuses?.[0]?.state ?? {};
-    if (running !== undefined) return;
-    const failure = `The pod that copies the files of volume ${target.claim} does not start`;
-    if (waiting?.reason?.startsWith('ErrImage') === true)
-      throw refused(
-        `${failure}: ${waiting?.message}. Machine ${pod.spec?.nodeName} needs containerd, \`tar\` and this release of Skein: see \`skein upgrade\`.`,
-      );
+const containerState = ({ status }: Pod): ContainerState =>
+  status?.containerStatuses?.[0]?.state ?? {};
 
-    const isUnschedulable = pod.status?.conditions?.some(
-      ({ reason }) => reason === 'Unschedulable',
+const lacksImage = (pod: Pod): boolean =>
+  containerState(pod).waiting?.reason?.startsWith('ErrImage') === true;
+
+/** Whether the pod runs, or waiting for it is futile. */
+function isStartDecided(pod: Pod, waitedMs: number): boolean {
+  const { running, terminated } = containerState(pod);
+  if (running !== undefined || terminated !== undefined) return true;
+  if (lacksImage(pod) || pod.status?.phase === 'Failed') return true;
+  const isUnschedulable = pod.status?.conditions?.some(({ reason }) => reason === 'Unschedulable');
+  return isUnschedulable === true && waitedMs > UNSCHEDULABLE_TIMEOUT_MS;
+}
+
+async function untilRunning(
+  { client, namespace, claim, interrupted }: TransferTarget,
+  name: string,
+): Promise<void> {
+  const startMs = client.clock.monotonicMs();
+  const pod = await waitFor(client, interrupted, () => client.api.pods(namespace).get(name), {
+    until: (current) => isStartDecided(current, client.clock.monotonicMs() - startMs),
+    timeoutMs: START_TIMEOUT_MS,
+  });
+  const { running, waiting, terminated } = containerState(pod);
+  if (running !== undefined) return;
+  const failure = `The pod that copies the files of volume ${claim} does not start`;
+  if (lacksImage(pod))
+    throw refused(
+      `${failure}: ${waiting?.message}. Machine ${pod.spec?.nodeName} needs containerd, \`tar\` and this release of Skein: see \`skein upgrade\`.`,
     );
-    const isOverdue =
-      performance.now() - startMs > (isUnschedulable ? UNSCHEDULABLE_TIMEOUT_MS : START_TIMEOUT_MS);
-    if (terminated !== undefined || pod.status?.phase === 'Failed' || isOverdue)
-      throw refused(`${failure}: ${terminated?.message ?? waiting?.message ?? podProblem(pod)}`);
-    await delay(POLL_INTERVAL_MS, undefined, { signal: target.interrupted });
-  }
+  throw refused(`${failure}: ${terminated?.message ?? waiting?.message ?? podProblem(pod)}`);
 }
 
 const runIn =
@@ -186,9 +191,13 @@ const runIn =
     });
     const wants = { container: undefined, stdin: input !== undefined, tty: false };
     const argv = ['sh', '-ec', script, 'sh', ...args];
-    const path = pathTo(`${podsPath(target)}/${name}/exec`, argv, wants);
+    const path = pathTo(
+      client.api.pods(target.namespace).path(name, { subresource: 'exec' }),
+      argv,
+      wants,
+    );
     const code = await runExec(client.peer(), path, { input, out: out ?? err, err, interrupted });
-    return { code, error: error.trim().split('\n')[0]! };
+    return { code, error: error.trim().split('\n')[0] ?? '' };
   };
 
 /** The pod exists while `act` runs. Refuses while other pods use the claim. */
@@ -196,15 +205,17 @@ export async function withTransferPod<T>(
   target: TransferTarget,
   act: (pod: TransferPod) => Promise<T>,
 ): Promise<T> {
+  const { client, namespace } = target;
+  const pods = client.api.pods(namespace);
   await untilUnused(target);
   // The pod of a killed client would keep the claim from being deleted.
   for (const pod of await podsOf(target))
-    if (isTransfer(pod) && hasEnded(pod)) await removePod(target, nameOf(pod));
+    if (isTransfer(pod) && hasPodEnded(pod)) await pods.deleteIfPresent(pod.metadata.name);
   const name = `skein-transfer-${randomBytes(4).toString('hex')}`;
   const checkAlone = async (): Promise<void> =>
     refuseUsers(
       target,
-      (await usersOf(target)).filter((pod) => nameOf(pod) !== name),
+      (await usersOf(target)).filter((pod) => pod.metadata.name !== name),
     );
   await createPod(target, name);
   try {
@@ -213,6 +224,6 @@ export async function withTransferPod<T>(
     return await act({ name, run: runIn(target, name), checkAlone });
   } finally {
     // If this fails, the pod ends by itself.
-    await removePod(target, name).catch(() => undefined);
+    await cleanUp(client, () => pods.delete(name), UNDO_TIMEOUT_MS).catch(() => undefined);
   }
 }

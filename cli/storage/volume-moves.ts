@@ -2,20 +2,17 @@
 
 import type { MoveSpec, VolumeMoveObject } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
-import { delay } from '../client/command-ports.ts';
 import { binaryBytesText } from '../output/amounts.ts';
-import { asFailure, EXIT, refused } from '../shell/failure.ts';
+import { refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import { skeinPath, unlessUnavailable, volumeReports } from './volume-reports.ts';
+import { unlessUnavailable, volumeReports, clientForClaim } from './volume-reports.ts';
+import type { NamedClaim } from './claim-pods.ts';
+import type { OperationContext } from '../client/session.ts';
+import { type StorageContext, withOwnNotes } from './storage-context.ts';
+import { waitFor } from '../client/waiting.ts';
 
-const POLL_INTERVAL_MS = 250;
-/** How long the peers may be unreachable, as during a restart. */
-const UNREACHABLE_TIMEOUT_MS = 60_000;
 /** Each move waits briefly, as for an unmount. That is not worth a line. */
 const BRIEF_WAIT_MS = 3_000;
-
-export const movePath = (namespace: string, claim: string): string =>
-  `${skeinPath(namespace, 'volumemoves')}/${encodeURIComponent(claim)}`;
 
 const hasEnded = ({ status }: VolumeMoveObject): boolean =>
   status.phase === 'done' || status.phase === 'failed';
@@ -30,21 +27,16 @@ export async function startMove(
   spec: MoveSpec,
   isDryRun = false,
 ): Promise<VolumeMoveObject> {
-  const present = await unlessUnavailable(
-    client.json<VolumeMoveObject>({ path: movePath(namespace, spec.claims[0]!) }),
-  );
+  const moves = client.api.volumeMoves(namespace);
+  const [first = ''] = spec.claims;
+  const present = await unlessUnavailable(moves.get(first));
   if (present !== undefined && !hasEnded(present)) {
     const { node, claims } = present.status;
-    const className = claims.find(({ name }) => name === spec.claims[0])?.storageClassName;
+    const className = claims.find(({ name }) => name === first)?.storageClassName;
     if ((spec.node ?? node) === node && (spec.storageClassName ?? className) === className)
       return present;
   }
-  const path = `${skeinPath(namespace, 'volumemoves')}${isDryRun ? '?dryRun=All' : ''}`;
-  return client.json({
-    method: 'POST',
-    path,
-    body: { apiVersion: 'skein.dev/v1', kind: 'VolumeMove', spec },
-  });
+  return moves.create({ spec }, { query: { dryRun: isDryRun ? 'All' : undefined } });
 }
 
 function progressText({
@@ -64,38 +56,64 @@ function progressText({
 
 /** Prints the progress, and resolves when the pods run on the new volumes. Throws if the move has failed. */
 export async function followMove(
-  client: Client,
+  context: OperationContext,
   started: VolumeMoveObject,
-  terminal: Terminal,
 ): Promise<VolumeMoveObject> {
+  const { client, terminal } = context;
   const { namespace, name } = started.metadata;
-  const printed = new Set<string | undefined>([undefined]);
-  let move = started;
-  let smoothMs = client.clock.monotonicMs();
-  for (let answeredMs = client.clock.monotonicMs(); !hasEnded(move);) {
-    const { message } = move.status;
-    if (message === undefined) smoothMs = client.clock.monotonicMs();
-    const isBrief = message !== undefined && client.clock.monotonicMs() - smoothMs < BRIEF_WAIT_MS;
-    const text = isBrief ? undefined : progressText(move);
-    if (!printed.has(text)) terminal.err(`${claimsOfMove(move)}: ${text}\n`);
-    printed.add(text);
-    try {
-      await delay(client.clock, POLL_INTERVAL_MS, terminal.interrupted);
-      move = await client.json<VolumeMoveObject>({ path: movePath(namespace, name) });
-      answeredMs = client.clock.monotonicMs();
-    } catch (error) {
-      const isPassing =
-        !terminal.interrupted.aborted && asFailure(error).exitCode === EXIT.unreachable;
-      if (isPassing && client.clock.monotonicMs() - answeredMs < UNREACHABLE_TIMEOUT_MS) continue;
-      terminal.err(
-        `The move goes on. Repeat this command to follow it, or run: skein volumes move ${name} -n ${namespace} --cancel\n`,
-      );
-      throw error;
-    }
-  }
+  let unhinderedMs = 0;
+  const progress = (move: VolumeMoveObject, waitedMs: number): readonly string[] => {
+    if (move.status.message === undefined) unhinderedMs = waitedMs;
+    else if (waitedMs - unhinderedMs < BRIEF_WAIT_MS) return [];
+    const text = progressText(move);
+    return text === undefined ? [] : [`${claimsOfMove(move)}: ${text}`];
+  };
+  const read = (): Promise<VolumeMoveObject> => client.api.volumeMoves(namespace).get(name);
+  const move = await waitFor(withOwnNotes(context), terminal.interrupted, read, {
+    initial: started,
+    until: hasEnded,
+    progress,
+  }).catch((error: unknown) => {
+    terminal.err(
+      `The move goes on. Repeat this command to follow it, or run: skein volumes move ${name} -n ${namespace} --cancel\n`,
+    );
+    throw error;
+  });
   if (move.status.phase === 'failed')
     throw refused(`The move of ${claimsOfMove(move)} has failed: ${move.status.message}.`);
   return move;
+}
+
+export interface VolumeMoveOptions {
+  readonly namespace: string;
+  readonly claims: readonly [string, ...string[]];
+  /** Default: the scheduler chooses. */
+  readonly node: string | undefined;
+  readonly storageClassName: string | undefined;
+  readonly isDryRun: boolean;
+}
+
+/** Moves the claims within the zone that has the data of the first one. */
+export async function moveVolumes(
+  context: StorageContext,
+  { namespace, claims, node, storageClassName, isDryRun }: VolumeMoveOptions,
+): Promise<VolumeMoveObject> {
+  const client = await clientForClaim(context, namespace, claims[0]);
+  const started = await startMove(
+    client,
+    namespace,
+    { claims: [...claims], node, storageClassName },
+    isDryRun,
+  );
+  return isDryRun ? started : followMove({ ...context, client }, started);
+}
+
+export async function cancelVolumeMove(
+  context: StorageContext,
+  { namespace, name }: NamedClaim,
+): Promise<void> {
+  const client = await clientForClaim(context, namespace, name);
+  await client.api.volumeMoves(namespace).delete(name);
 }
 
 export const pauseText = ({ status: { stoppedSeconds } }: VolumeMoveObject): string =>
@@ -120,9 +138,7 @@ export async function moveVolumesOff(
   node: string,
   terminal: Terminal,
 ): Promise<void> {
-  const left = async (): Promise<
-    readonly { readonly namespace: string; readonly name: string }[]
-  > =>
+  const left = async (): Promise<readonly NamedClaim[]> =>
     (await volumeReports(client, '')).flatMap(({ metadata, status }) =>
       status.isLocal && status.machines.join() === node ? metadata : [],
     );
@@ -130,11 +146,8 @@ export async function moveVolumesOff(
     await startMove(client, namespace, { claims: [name] }, true);
   // A move takes along the claims that are used together with its own.
   for (let [next] = await left(); next !== undefined; [next] = await left()) {
-    const move = await followMove(
-      client,
-      await startMove(client, next.namespace, { claims: [next.name] }),
-      terminal,
-    );
+    const started = await startMove(client, next.namespace, { claims: [next.name] });
+    const move = await followMove({ client, terminal }, started);
     terminal.out(movedText(move));
     terminal.err(oldDataText(move));
   }

@@ -5,19 +5,12 @@ import type { Client } from '../client/client.ts';
 import type { Session } from '../client/session.ts';
 import { isForbidden, isNotFound } from '../shell/failure.ts';
 
-/** The path of a namespaced resource of skein.dev; of all namespaces for ''. */
-export const skeinPath = (namespace: string, plural: string): string =>
-  `/apis/skein.dev/v1/${namespace === '' ? '' : `namespaces/${encodeURIComponent(namespace)}/`}${plural}`;
-
-export async function volumeReports(
+/** Of all namespaces for ''. */
+export const volumeReports = (
   client: Client,
   namespace: string,
-): Promise<readonly VolumeReport[]> {
-  const path = skeinPath(namespace, 'volumereports');
-  return (
-    await client.json<{ readonly items: readonly VolumeReport[] }>({ path, isOfOwnZone: true })
-  ).items;
-}
+): Promise<readonly VolumeReport[]> =>
+  client.api.volumeReports(namespace).list({ isOfOwnZone: true });
 
 /** Peers of earlier releases have no such resources, and roles that were written for them do not allow any. */
 export const unlessUnavailable = <T>(request: Promise<T>): Promise<T | undefined> =>
@@ -36,7 +29,7 @@ export async function otherZoneOf(
 }
 
 export async function clientForClaim(
-  { client, inZone }: Session,
+  { client, inZone }: Pick<Session, 'client' | 'inZone'>,
   namespace: string,
   claim: string,
 ): Promise<Client> {

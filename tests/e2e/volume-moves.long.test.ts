@@ -2,8 +2,6 @@
 
 import assert from 'node:assert/strict';
 import type { VolumeMoveObject } from '../../actors/index.ts';
-import { movePath } from '../../cli/storage/volume-moves.ts';
-import { skeinPath } from '../../cli/storage/volume-reports.ts';
 import { eventually } from '../until.ts';
 import { COUNTED_CLAIM, startCountingWriter, type CountingWriter } from './counting-writer.ts';
 import { createSmallZone, insist, type SmallZone } from './small-zone.ts';
@@ -22,7 +20,8 @@ const PHASES = [
 const FAULTS = ['the source is killed', 'the target is killed', 'it is cancelled'] as const;
 /** The characters of each peer's log that a failure prints. */
 const LOG_LIMIT = 20_000;
-const PATH = movePath('default', COUNTED_CLAIM);
+const MOVES_PATH = '/apis/skein.dev/v1/namespaces/default/volumemoves';
+const PATH = `${MOVES_PATH}/${COUNTED_CLAIM}`;
 
 describe('a volume move', function () {
   // Each test needs the writer that the one before has moved.
@@ -67,9 +66,7 @@ describe('a volume move', function () {
           kind: 'VolumeMove',
           spec: { claims: [COUNTED_CLAIM], node: target },
         };
-        await zone
-          .at(asked)
-          .json({ method: 'POST', path: skeinPath('default', 'volumemoves'), body });
+        await zone.at(asked).json({ method: 'POST', path: MOVES_PATH, body });
         const reached = (await untilPhase(asked, phase)).status.phase;
         if (fault === 'it is cancelled')
           await zone.skein(asked, ['volumes', 'move', COUNTED_CLAIM, '--cancel']);

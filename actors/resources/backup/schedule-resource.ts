@@ -11,9 +11,10 @@ import {
   scheduleKey,
   scheduleRecord,
   SCHEDULES,
+  type BackupSchedule,
 } from '../../zone/backup/backup-schedule.ts';
 import { gapText, isFault, lacksData } from '../../zone/backup/backup-gaps.ts';
-import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
+import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 
 const NAME = 'zone';
 const kind = 'BackupSchedule';
@@ -23,30 +24,39 @@ export interface ScheduleDependencies {
   readonly clock: Clock;
 }
 
+function scheduleObject(
+  schedule: BackupSchedule & { readonly setAtMs: number },
+  view: Store['view'],
+) {
+  const { setAtMs, ...spec } = schedule;
+  const {
+    madeAtMs,
+    failedAtMs,
+    making: _making,
+    gaps = [],
+    ...told
+  } = backupReportRecord.read(view) ?? {};
+  const times = { madeAt: timeText(madeAtMs), failedAt: timeText(failedAtMs) };
+  const metadata = { name: NAME, creationTimestamp: timeText(setAtMs) };
+  const shown = gaps.filter(lacksData).map((gap) => ({ ...gap, message: gapText(gap) }));
+  const faults = gaps.filter(isFault).map(({ claim }) => claim);
+  // Clients that know no gaps must see a failure too.
+  const incomplete = failedAtMs === undefined &&
+    faults.length > 0 && {
+      failedAt: times.madeAt,
+      why: `the backup has no consistent copy of ${faults.join(', ')}`,
+    };
+  const status = { ...times, ...told, ...incomplete, ...(shown.length > 0 && { gaps: shown }) };
+  return { kind, apiVersion, metadata, spec, status };
+}
+
+export type BackupScheduleObject = BuiltBy<typeof scheduleObject>;
+
 export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraResource {
   const objects = (): readonly object[] => {
     const schedule = scheduleRecord.read(store.view);
     if (schedule === undefined) return [];
-    const { setAtMs, ...spec } = schedule;
-    const {
-      madeAtMs,
-      failedAtMs,
-      making: _making,
-      gaps = [],
-      ...told
-    } = backupReportRecord.read(store.view) ?? {};
-    const times = { madeAt: timeText(madeAtMs), failedAt: timeText(failedAtMs) };
-    const metadata = { name: NAME, creationTimestamp: timeText(setAtMs) };
-    const shown = gaps.filter(lacksData).map((gap) => ({ ...gap, message: gapText(gap) }));
-    const faults = gaps.filter(isFault).map(({ claim }) => claim);
-    // Clients that know no gaps must see a failure too.
-    const incomplete = failedAtMs === undefined &&
-      faults.length > 0 && {
-        failedAt: times.madeAt,
-        why: `the backup has no consistent copy of ${faults.join(', ')}`,
-      };
-    const status = { ...times, ...told, ...incomplete, ...(shown.length > 0 && { gaps: shown }) };
-    return [{ kind, apiVersion, metadata, spec, status }];
+    return [scheduleObject(schedule, store.view)];
   };
 
   /** The status of an earlier schedule is deleted with it. */

@@ -61,6 +61,7 @@ const spec = z.object({
 });
 
 type Spec = z.infer<typeof spec>;
+export type VolumeDataRequest = z.input<typeof spec>;
 
 interface VolumeDataDependencies {
   readonly objects: Pick<Objects, 'view'>;

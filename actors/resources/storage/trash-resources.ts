@@ -21,7 +21,7 @@ import {
 } from '../../objects/storage/volume-trash.ts';
 import type { TrashEntry, VolumeOrigin } from '../../objects/storage/volume-trash.ts';
 import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
-import { zoneSettings } from '../zone-settings.ts';
+import { zoneSettings, type SettingsObject } from '../zone-settings.ts';
 import { classOfEntry, storageOfEntry } from './undelete-request.ts';
 import {
   askNode,
@@ -181,6 +181,8 @@ function deletedVolumes(deps: TrashDependencies): ExtraResource {
   };
 }
 
+export type TrashSettings = SettingsObject<{ spec: { keepSeconds: number } }>;
+
 export const trashResources = (deps: TrashDependencies): ExtraResources => [
   deletedVolumes(deps),
   volumeUndeletions(deps),
@@ -193,7 +195,9 @@ export const trashResources = (deps: TrashDependencies): ExtraResources => [
       'keep none. Only for administrators.',
     record: trashSettingsRecord,
     spec: trashSettings,
-    show: () => ({ spec: { keepSeconds: keepSecondsOf(deps.store.view) } }),
+    show: (): Omit<TrashSettings, 'metadata'> => ({
+      spec: { keepSeconds: keepSecondsOf(deps.store.view) },
+    }),
     change: ok,
   }),
 ];

@@ -35,6 +35,7 @@ export function storedKinds(send: SendJson) {
     jobs: kindAt('batch/v1', 'Job', 'jobs'),
     cronJobs: kindAt('batch/v1', 'CronJob', 'cronjobs'),
     ingresses: kindAt('networking.k8s.io/v1', 'Ingress', 'ingresses'),
+    ingressClasses: kindAt('networking.k8s.io/v1', 'IngressClass', 'ingressclasses')(''),
     networkPolicies: kindAt('networking.k8s.io/v1', 'NetworkPolicy', 'networkpolicies'),
     endpointSlices: kindAt('discovery.k8s.io/v1', 'EndpointSlice', 'endpointslices'),
     leases: kindAt('coordination.k8s.io/v1', 'Lease', 'leases'),

@@ -1,23 +1,23 @@
 // Applies `x-skein.survive` around a deployment, and says what each volume of a project would survive.
 
 import type { VolumeReport } from '../../../actors/index.ts';
-import { protect } from '../../storage/commands/protect.ts';
-import { adoptGoal, refuseUnless, survivalOf } from '../../storage/protect-namespace.ts';
-import type { Invocation } from '../../shell/command.ts';
-import { EXIT, refused } from '../../shell/failure.ts';
+import {
+  adoptGoal,
+  refuseUnless,
+  survivalOf,
+  protectNamespace,
+} from '../../storage/protect-namespace.ts';
+import { refused } from '../../shell/failure.ts';
 import { unlessUnavailable, volumeReports } from '../../storage/volume-reports.ts';
 import type { Application } from '../translate/context.ts';
 import type { ProjectObjects } from './project-objects.ts';
-
-/** The project may name another context than the command line. */
-const withClientOf = (invocation: Invocation, { client }: ProjectObjects): Invocation => ({
-  ...invocation,
-  session: async () => ({ ...(await invocation.session()), client }),
-});
+import type { Session } from '../../client/session.ts';
+import type { Terminal } from '../../shell/terminal.ts';
+import { printProtection } from '../../storage/protection-text.ts';
 
 /** Before the rollout, so that new claims get the goal's class at once. Throws if the cluster cannot meet the goal. */
 export async function prepareProtection(
-  invocation: Invocation,
+  { terminal }: { readonly terminal: Terminal },
   objects: ProjectObjects,
   { namespace, survive, claims }: Application,
 ): Promise<void> {
@@ -25,7 +25,7 @@ export async function prepareProtection(
   const goal = { namespace, survive };
   const survival = await survivalOf(objects.client, goal);
   refuseUnless(claims.length > 0 ? survival.forNewClaims : survival.prerequisites, goal);
-  await adoptGoal(withClientOf(invocation, objects), objects.client, goal, survival);
+  await adoptGoal({ client: objects.client, terminal }, goal, survival);
 }
 
 const SURVIVALS: Readonly<
@@ -53,17 +53,17 @@ function survivalText(namespace: string, reports: readonly VolumeReport[]): stri
 
 /** After the rollout: converts the claims that existed before the goal, and waits until it is met. */
 export async function finishProtection(
-  invocation: Invocation,
+  { terminal, session }: { readonly terminal: Terminal; readonly session: () => Promise<Session> },
   objects: ProjectObjects,
   { namespace, survive, claims }: Application,
   timeoutMs: number,
 ): Promise<void> {
   if (survive !== undefined) {
-    if (
-      (await protect(withClientOf(invocation, objects), { namespace, survive }, timeoutMs)) ===
-      EXIT.done
-    )
-      return;
+    // The project may name another context than the command line.
+    const context = { ...(await session()), client: objects.client, terminal };
+    const protection = await protectNamespace(context, { namespace, survive }, timeoutMs);
+    printProtection(terminal, protection, 'table');
+    if (protection.survival.isMet) return;
     throw refused(`The services run, but x-skein.survive is not met.`);
   }
   const reports =
@@ -73,5 +73,5 @@ export async function finishProtection(
   const own = reports.filter((report) =>
     claims.some(({ metadata }) => metadata.name === report.metadata.name),
   );
-  invocation.terminal.out(survivalText(namespace, own));
+  terminal.out(survivalText(namespace, own));
 }

@@ -14,7 +14,7 @@ import type { FlagDefinitions } from '../../shell/flags.ts';
 import { asFailure, EXIT, refused, wrongUsage } from '../../shell/failure.ts';
 import { hostFlags, hostOptions } from '../host/host-flags.ts';
 import { hostPeer, isMembershipOver, superviseProcess } from '../host/peer-host.ts';
-import { restoreFlags, withRestoration } from '../../storage/restore-choice.ts';
+import { restoreFlags, withRestoration } from '../../storage/restore-flags.ts';
 import { MEMBERSHIP_OVER_EXIT, SERVICE_VARIABLE } from '../service/unit.ts';
 
 /** If a peer is stopped before it is ready, it has this long to finish its start and stop cleanly. */

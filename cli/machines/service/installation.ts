@@ -17,7 +17,7 @@ import { refused } from '../../shell/failure.ts';
 import type { Arguments } from '../../shell/flags.ts';
 import { hostOptions } from '../host/host-flags.ts';
 import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
-import { withRestoration } from '../../storage/restore-choice.ts';
+import { withRestoration } from '../../storage/restore-flags.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { offerToOpenPorts } from './firewall-ports.ts';
 import { planData, START_OVER } from './installation-plan.ts';

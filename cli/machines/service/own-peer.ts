@@ -95,5 +95,5 @@ export const fillClaims = (
   invocation: Invocation,
 ): Promise<number> =>
   withSession(dataDirectory, invocation.terminal, (session) =>
-    fillPendingClaims({ ...invocation, session: () => Promise.resolve(session) }, file, passphrase),
+    fillPendingClaims({ client: session.client, terminal: invocation.terminal }, file, passphrase),
   );

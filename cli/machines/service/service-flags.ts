@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { wrongUsage } from '../../shell/failure.ts';
 import type { Arguments, FlagDefinitions } from '../../shell/flags.ts';
 import { hostFlags } from '../host/host-flags.ts';
-import { restoreFlags } from '../../storage/restore-choice.ts';
+import { restoreFlags } from '../../storage/restore-flags.ts';
 
 export const STATIC_PODS = '/etc/skein/static-pods';
 /** The directory in which device drivers written for a kubelet put their sockets. */

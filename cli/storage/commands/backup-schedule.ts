@@ -1,43 +1,21 @@
 // `skein backup schedule`: sets, shows or removes the schedule of automatic backups.
 
-import type { Client } from '../../client/client.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { parseSeconds } from '../../shell/durations.ts';
-import { isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
+import { isNotFound, wrongUsage } from '../../shell/failure.ts';
 import { givenPassphrase, passphraseFlag } from '../passphrase-flags.ts';
 import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';
-import { volumeReports } from '../volume-reports.ts';
+import type { BackupScheduleObject } from '../../../actors/index.ts';
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
+import { scheduleBackups, unsavedText } from '../backup-schedule.ts';
 
 const NAME = 'backup schedule';
-const PATH = '/apis/skein.dev/v1/backupschedules';
 const DAY = '24h';
 const KEPT = 14;
-/** The format level from which a schedule may include volumes. */
-const VOLUMES_LEVEL = 3;
-
-interface Schedule {
-  readonly spec: {
-    readonly to: string;
-    readonly everySeconds: number;
-    readonly atSeconds: number;
-    readonly keep: number;
-    readonly volumes?: boolean;
-    readonly freeze?: boolean;
-  };
-  readonly status: {
-    readonly madeAt?: string;
-    readonly name?: string;
-    readonly failedAt?: string;
-    readonly why?: string;
-    readonly by?: string;
-    readonly gaps?: readonly { readonly message: string }[];
-  };
-}
-
 const clockText = (seconds: number): string =>
   new Date(seconds * 1_000).toISOString().slice(11, 16);
 
-function settingsText({ spec }: Schedule): string {
+function settingsText({ spec }: BackupScheduleObject): string {
   const { to, everySeconds, atSeconds, keep, volumes, freeze } = spec;
   const every =
     everySeconds % 3_600 === 0
@@ -47,7 +25,7 @@ function settingsText({ spec }: Schedule): string {
   return `Every ${every}, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}; ${keep} ${keep === 1 ? 'is' : 'are'} kept.\n`;
 }
 
-function scheduleText(found: Schedule): string {
+function scheduleText(found: BackupScheduleObject): string {
   const { madeAt, name, failedAt, why, by, gaps = [] } = found.status;
   return [
     settingsText(found),
@@ -63,29 +41,6 @@ function parseTime(text: string): number {
   const [, hours, minutes] = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(text) ?? [];
   if (hours !== undefined) return Number(hours) * 3_600 + Number(minutes) * 60;
   throw wrongUsage(`--at ${JSON.stringify(text)} is not a time such as 03:00.`, NAME);
-}
-
-/** Checks the format level, because a peer of 0.2.0 would drop the volumes field and still accept the schedule. */
-async function assertVolumesLevel(client: Client): Promise<void> {
-  const { status } = await client.json<{ readonly status: { readonly level: number } }>({
-    path: '/apis/skein.dev/v1/upgrades/self',
-  });
-  if (status.level >= VOLUMES_LEVEL) return;
-  throw refused(
-    `--volumes needs format level ${VOLUMES_LEVEL}, and the cluster has level ${status.level}: upgrade all peers, then run skein upgrade finish. The schedule was not changed.`,
-  );
-}
-
-/** Names the claims whose data is in another zone. */
-async function unsavedText(client: Client): Promise<string> {
-  const reports = await volumeReports(client, '').catch(() => []);
-  return reports
-    .filter(({ status }) => status.otherZone !== undefined)
-    .map(
-      ({ metadata, status }) =>
-        `Warning: this schedule does not save claim ${metadata.namespace}/${metadata.name}, whose data is in zone ${status.otherZone}. That zone needs a schedule of its own.\n`,
-    )
-    .join('');
 }
 
 async function set({ args, terminal, session }: Invocation, to: string): Promise<void> {
@@ -110,12 +65,7 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
     ...(args.isSet('freeze') === true && { freeze: true }),
   };
   const { client } = await session();
-  if (spec.volumes === true) await assertVolumesLevel(client);
-  const body = { apiVersion: 'skein.dev/v1', kind: 'BackupSchedule', spec };
-  const { items: [replaced] = [] } = await client
-    .json<{ readonly items?: readonly Schedule[] }>({ path: PATH })
-    .catch(() => ({ items: [] }));
-  await client.json({ method: 'POST', path: PATH, body });
+  const replaced = await scheduleBackups(client, spec);
   if (replaced !== undefined) terminal.err(`This replaces the schedule: ${settingsText(replaced)}`);
   if (replaced !== undefined && given === undefined)
     terminal.err(
@@ -144,11 +94,10 @@ async function schedule(invocation: Invocation): Promise<void> {
   }
   const { client } = await session();
   try {
-    const method = isEnd ? 'DELETE' : 'GET';
-    const found = await client.json<Schedule>({ method, path: `${PATH}/zone` });
-    terminal.out(
-      isEnd ? 'The schedule was removed. Existing backups are kept.\n' : scheduleText(found),
-    );
+    if (isEnd) {
+      await client.api.backupSchedules.delete(ZONE_SETTINGS);
+      terminal.out('The schedule was removed. Existing backups are kept.\n');
+    } else terminal.out(scheduleText(await client.api.backupSchedules.get(ZONE_SETTINGS)));
   } catch (error) {
     if (!isNotFound(error)) throw error;
     terminal.out('No backups are scheduled.\n');

@@ -1,8 +1,6 @@
 // `skein volumes`: lists each claim with its machine, size, use, protection and last backup.
 
 import type { VolumeReport } from '../../../actors/index.ts';
-import type { Session } from '../../client/session.ts';
-import { CLAIM_USAGE_PATH, claimUsage, type InstantAnswer } from '../../dashboard/disks.ts';
 import { binaryBytesText } from '../../output/amounts.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
@@ -10,53 +8,10 @@ import { namespaceFlag, type Command } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
 import { isForbidden, wrongUsage } from '../../shell/failure.ts';
 import { readTrash, trashNote } from '../deleted-volumes.ts';
-import { volumeReports } from '../volume-reports.ts';
-import type { Client } from '../../client/client.ts';
+import { type ListedVolume, listVolumes } from '../volume-listing.ts';
+import { openTrashContext } from '../volume-flags.ts';
 
 const NAME = 'volumes';
-
-interface ListedVolume extends VolumeReport {
-  readonly status: VolumeReport['status'] & { readonly usedBytes: number | undefined };
-}
-
-const idOf = ({ metadata }: VolumeReport): string => `${metadata.namespace}/${metadata.name}`;
-
-async function listIn(client: Client, namespace: string): Promise<readonly ListedVolume[]> {
-  const [reports, usage] = await Promise.all([
-    volumeReports(client, namespace),
-    client.json<InstantAnswer>({ path: CLAIM_USAGE_PATH, isQuiet: true }).catch(() => undefined),
-  ]);
-  const used = claimUsage(usage);
-  return reports.map((one) => ({
-    ...one,
-    status: { ...one.status, usedBytes: used.get(idOf(one)) },
-  }));
-}
-
-/** Only the zone that has a claim's data knows its machine, use and backups. */
-async function listVolumes(
-  { client, inZone }: Session,
-  namespace: string,
-): Promise<readonly ListedVolume[]> {
-  const own = await listIn(client, namespace);
-  const places = new Set(
-    own.flatMap(({ metadata, status }) =>
-      status.otherZone === undefined ? [] : `${status.otherZone}/${metadata.namespace}`,
-    ),
-  );
-  const listed = new Map(own.map((one) => [idOf(one), one]));
-  for (const place of places) {
-    const [otherZone = '', shared = ''] = place.split('/');
-    const there = await inZone(otherZone)
-      .then((other) => listIn(other, shared))
-      .catch(() => []);
-    for (const one of there.filter(({ status }) => status.otherZone === undefined)) {
-      if (listed.get(idOf(one))?.status.otherZone !== undefined || !listed.has(idOf(one)))
-        listed.set(idOf(one), { ...one, status: { ...one.status, otherZone } });
-    }
-  }
-  return [...listed].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one);
-}
 
 function survivesText({
   status: { protection, oldVolumeOf, newVolumeOf, otherZone },
@@ -69,7 +24,7 @@ function survivesText({
     : `${protection.survives} (${protection.message})`;
 }
 
-function rowOf(volume: ListedVolume): readonly string[] {
+function rowOf(volume: ListedVolume, nowMs: number): readonly string[] {
   const {
     storageClassName,
     machines,
@@ -88,7 +43,7 @@ function rowOf(volume: ListedVolume): readonly string[] {
     size,
     usedBytes === undefined ? '-' : binaryBytesText(usedBytes),
     survivesText(volume),
-    (lastBackup === undefined ? 'never' : `${agoText(lastBackup, Date.now())} ago`) +
+    (lastBackup === undefined ? 'never' : `${agoText(lastBackup, nowMs)} ago`) +
       (backupGap === undefined ? '' : ` (latest: ${backupGap === 'torn' ? 'torn' : 'no data'})`),
   ];
 }
@@ -126,11 +81,14 @@ export const volumesCommand: Command = {
         formatValue({ kind: 'VolumeReportList', apiVersion: 'skein.dev/v1', items }, format),
       );
     const header = ['NAMESPACE', 'NAME', 'CLASS', 'MACHINE', 'SIZE', 'USED', 'SURVIVES', 'BACKUP'];
-    const rows = items.map((one) => [one.metadata.namespace, ...rowOf(one)]);
+    const nowMs = opened.client.clock.wallMs();
+    const rows = items.map((volume) => [volume.metadata.namespace, ...rowOf(volume, nowMs)]);
     if (rows.length > 0) terminal.out(formatTable([header, ...rows]));
     else terminal.err(`There are no claims${named ? ` in namespace ${named}` : ''}.\n`);
     // Only administrators may see the trash, and peers of earlier releases have none.
-    const trash = await readTrash({ args, session }).catch(() => ({ copies: [] }));
+    const trash = await readTrash(await openTrashContext({ args, terminal, session })).catch(
+      () => ({ copies: [] }),
+    );
     return terminal.err(trashNote(trash, named ?? ''));
   },
 };

@@ -5,13 +5,12 @@ import { namespaceFlag, type Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import {
   claimsOfMove,
-  followMove,
   movedText,
-  movePath,
   oldDataText,
-  startMove,
+  cancelVolumeMove,
+  moveVolumes,
 } from '../volume-moves.ts';
-import { clientForClaim } from '../volume-reports.ts';
+import { claimNameOf } from '../volume-flags.ts';
 
 const NAME = 'volumes move';
 
@@ -34,31 +33,27 @@ export const volumesMoveCommand: Command = {
   ],
   run: async ({ args, terminal, session }) => {
     const format = outputFormat(args.text('output'), NAME);
-    const claims = args.positionals.map((one) =>
-      one.replace(/^(pvc|persistentvolumeclaims?)\//, ''),
-    );
+    const [claim, ...others] = args.positionals.map(claimNameOf);
     const to = args.text('to');
     const storageClassName = args.text('class');
     const isCancel = args.isSet('cancel') === true;
-    if (claims[0] === undefined)
-      throw wrongUsage('Specify a claim: `skein volumes` lists them.', NAME);
+    if (claim === undefined) throw wrongUsage('Specify a claim: `skein volumes` lists them.', NAME);
     if (isCancel === ((to ?? storageClassName) !== undefined))
       throw wrongUsage('Give --to MACHINE, --class CLASS or both; or only --cancel.', NAME);
-    const opened = await session();
-    const { namespace } = opened;
-    const client = await clientForClaim(opened, namespace, claims[0]);
+    const context = { ...(await session()), terminal };
+    const { namespace } = context;
     if (isCancel) {
-      await client.json({ method: 'DELETE', path: movePath(namespace, claims[0]) });
-      return terminal.out(`${claims[0]}: the move is cancelled, and the data stays where it was\n`);
+      await cancelVolumeMove(context, { namespace, name: claim });
+      return terminal.out(`${claim}: the move is cancelled, and the data stays where it was\n`);
     }
     const isDryRun = args.isSet('dry-run') === true;
-    const started = await startMove(
-      client,
+    const move = await moveVolumes(context, {
       namespace,
-      { claims, node: to === 'any' ? undefined : to, storageClassName },
+      claims: [claim, ...others],
+      node: to === 'any' ? undefined : to,
+      storageClassName,
       isDryRun,
-    );
-    const move = isDryRun ? started : await followMove(client, started, terminal);
+    });
     if (format === 'json' || format === 'yaml') return terminal.out(formatValue(move, format));
     if (isDryRun)
       return terminal.out(`${claimsOfMove(move)} would move to ${move.status.node} (dry run)\n`);

@@ -2,34 +2,27 @@
 
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
-import { eachOf, namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
+import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirmation.ts';
 import { agoText, parseSeconds } from '../../shell/durations.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import {
-  askZones,
   claimOfCopy,
   contentText,
-  copyText,
-  copyWithId,
-  isCopyOf,
-  pathOfCopy,
   placeOf,
   readTrash,
   unknownText,
-  zoneOfCopy,
+  copiesIn,
+  copyLine,
 } from '../deleted-volumes.ts';
-import type { Copy, Trash } from '../deleted-volumes.ts';
+import type { Copy } from '../deleted-volumes.ts';
 import { undeleteVolume } from '../undeletion.ts';
-import { skeinPath } from '../volume-reports.ts';
+import { type PurgeSelection, purgeVolumes, setRetention } from '../trash-erasure.ts';
+import type { TrashSettings } from '../../../actors/index.ts';
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
+import { claimNameOf, openTrashContext } from '../volume-flags.ts';
 
-const SETTINGS_PATH = skeinPath('', 'trashsettings');
 const DEFAULT_TIMEOUT = '2m';
-const ERASE_TIMEOUT_MS = 600_000;
-
-interface TrashSettings {
-  readonly spec: { readonly keepSeconds: number };
-}
 
 const durationText = (seconds: number): string =>
   agoText(new Date(0).toISOString(), seconds * 1_000);
@@ -44,12 +37,6 @@ function secondsOf({ args, command }: Invocation, flag: string, fallback = ''): 
   );
 }
 
-const claimsOf = ({ args }: Invocation): readonly string[] =>
-  args.positionals.map((claim) => claim.replace(/^(pvc|persistentvolumeclaims?)\//, ''));
-
-const inNamespace = ({ copies }: Trash, namespace: string | undefined): readonly Copy[] =>
-  copies.filter(({ status }) => namespace === undefined || status.origin?.namespace === namespace);
-
 function periodText(zone: string, { spec: { keepSeconds } }: TrashSettings): string {
   const subject = zone === '' ? 'Machines' : `The machines of zone ${zone}`;
   return keepSeconds === 0
@@ -57,14 +44,12 @@ function periodText(zone: string, { spec: { keepSeconds } }: TrashSettings): str
     : `${subject} keep deleted volumes for ${durationText(keepSeconds)}, while their disks have space.\n`;
 }
 
-const copyLine = (copy: Copy): string => `${claimOfCopy(copy)}: ${copyText(copy)}\n`;
-
-/** Throws unless the user agrees, or there is nothing to erase. */
+/** Throws unless the user agrees. */
 async function confirmErasure(
   { args, terminal, command }: Invocation,
   copies: readonly Copy[],
 ): Promise<void> {
-  if (copies.length === 0 || args.isSet('yes') === true) return;
+  if (args.isSet('yes') === true) return;
   terminal.err(copies.map(copyLine).join(''));
   if (!terminal.isInteractive)
     throw wrongUsage(
@@ -79,14 +64,10 @@ async function setPeriod(invocation: Invocation): Promise<void> {
   if (args.text('namespace') !== undefined)
     throw wrongUsage('--keep applies to all namespaces: leave -n out.', command.name);
   const keepSeconds = args.text('keep') === 'off' ? 0 : secondsOf(invocation, 'keep');
-  const expiring = (await readTrash(invocation)).copies.filter(
-    ({ status, listedMs }) =>
-      status.hasData && listedMs - Date.parse(status.deletedAt) >= keepSeconds * 1_000,
-  );
-  await confirmErasure(invocation, expiring);
-  const body = { apiVersion: 'skein.dev/v1', kind: 'TrashSettings', spec: { keepSeconds } };
-  const { results, failures } = await askZones(invocation, (client) =>
-    client.json<TrashSettings>({ method: 'POST', path: SETTINGS_PATH, body }),
+  const { results, failures } = await setRetention(
+    await openTrashContext(invocation),
+    keepSeconds,
+    (copies) => confirmErasure(invocation, copies),
   );
   for (const { zone, value } of results) terminal.out(periodText(zone, value));
   for (const failure of failures) terminal.err(`Nothing was changed in ${failure}\n`);
@@ -126,13 +107,14 @@ export const volumesTrashCommand: Command = {
   asksPeer: true,
   examples: ['skein volumes trash -n shop', 'skein volumes trash --keep 14d'],
   run: async (invocation) => {
-    const { args, terminal, command, session } = invocation;
+    const { args, terminal, command } = invocation;
     const format = outputFormat(args.text('output'), command.name);
     if (args.positionals.length > 0)
       throw wrongUsage('Give no argument. `skein delete pvc` deletes a volume.', command.name);
     if (args.text('keep') !== undefined) return setPeriod(invocation);
-    const trash = await readTrash(invocation);
-    const items = inNamespace(trash, args.text('namespace')).toSorted((a, b) =>
+    const context = await openTrashContext(invocation);
+    const trash = await readTrash(context);
+    const items = copiesIn(trash, args.text('namespace')).toSorted((a, b) =>
       claimOfCopy(a).localeCompare(claimOfCopy(b)),
     );
     terminal.err(unknownText(trash));
@@ -142,8 +124,7 @@ export const volumesTrashCommand: Command = {
     }
     const header = 'NAMESPACE NAME COPY CLASS SIZE MACHINE CONTENT DELETED EXPIRES'.split(' ');
     if (items.length > 0) return terminal.out(formatTable([header, ...items.map(rowOf)]));
-    const { client } = await session();
-    const settings = await client.json<TrashSettings>({ path: `${SETTINGS_PATH}/zone` });
+    const settings = await context.client.api.trashSettings.get(ZONE_SETTINGS);
     const where = trash.unknown.length > 0 ? ' on the machines that responded' : '';
     return terminal.err(`No deleted volumes were found${where}. ${periodText('', settings)}`);
   },
@@ -166,7 +147,7 @@ export const volumesUndeleteCommand: Command = {
   ],
   run: async (invocation) => {
     const { args, terminal, command, session } = invocation;
-    const [claim, ...more] = claimsOf(invocation);
+    const [claim, ...more] = args.positionals.map(claimNameOf);
     if (claim === undefined || more.length > 0)
       throw wrongUsage('Specify one claim: `skein volumes trash` lists them.', command.name);
     const name = args.text('as') ?? claim;
@@ -178,27 +159,22 @@ export const volumesUndeleteCommand: Command = {
     const timeoutMs = secondsOf(invocation, 'timeout', DEFAULT_TIMEOUT) * 1_000;
     const { namespace } = await session();
     const options = { namespace, claim, name, id: args.text('copy'), timeoutMs };
-    const { zone, status } = await undeleteVolume(invocation, options);
+    const { zone, status } = await undeleteVolume(await openTrashContext(invocation), options);
     terminal.out(
       `Claim ${namespace}/${name} has its data again, on ${placeOf(zone, status.node)}.\n`,
     );
   },
 };
 
-/** The copies that the arguments of `skein volumes purge` name. */
-async function copiesToPurge(invocation: Invocation, trash: Trash): Promise<readonly Copy[]> {
-  const { args, session } = invocation;
+async function purgeSelection({ args, command, session }: Invocation): Promise<PurgeSelection> {
   const id = args.text('copy');
-  if (id !== undefined) return [copyWithId(trash, id)];
-  if (args.isSet('all') === true) return inNamespace(trash, args.text('namespace'));
+  const isAll = args.isSet('all') === true;
+  if ([args.positionals.length > 0, id !== undefined, isAll].filter(Boolean).length !== 1)
+    throw wrongUsage('Specify either claims, or --copy ID, or --all.', command.name);
+  if (id !== undefined) return { type: 'copy', id };
+  if (isAll) return { type: 'all', namespace: args.text('namespace') };
   const { namespace } = await session();
-  return [...new Set(claimsOf(invocation))].flatMap((claim) => {
-    const copies = trash.copies.filter((copy) => isCopyOf(copy, namespace, claim));
-    if (copies.length > 0) return copies;
-    throw refused(
-      `The trash has no known copy of claim ${namespace}/${claim}, so nothing was erased. \`skein volumes trash\` lists what it has.`,
-    );
-  });
+  return { type: 'claims', namespace, claims: args.positionals.map(claimNameOf) };
 }
 
 export const volumesPurgeCommand: Command = {
@@ -214,28 +190,11 @@ export const volumesPurgeCommand: Command = {
   asksPeer: true,
   examples: ['skein volumes purge db-data -n shop', 'skein volumes purge --all --yes'],
   run: async (invocation) => {
-    const { args, terminal, command } = invocation;
-    const isOneCopy = args.text('copy') !== undefined;
-    const choices = [args.positionals.length > 0, isOneCopy, args.isSet('all') === true];
-    if (choices.filter(Boolean).length !== 1)
-      throw wrongUsage('Specify either claims, or --copy ID, or --all.', command.name);
-    const trash = await readTrash(invocation);
-    terminal.err(unknownText(trash));
-    const copies = await copiesToPurge(invocation, trash);
-    if (copies.length === 0) terminal.err('No deleted volumes were found.\n');
-    await confirmErasure(invocation, copies);
-    await eachOf(invocation, copies, async (copy) => {
-      const { hasData, undeletingAs = '' } = copy.status;
-      const [namespace, name] = undeletingAs.split('/');
-      if (!hasData)
-        throw refused(
-          `Copy ${copy.status.id} was not erased: its data has gone back to claim ${undeletingAs}. Finish that with \`skein volumes undelete ${name} -n ${namespace}\`, and then delete the claim.`,
-        );
-      const request = { method: 'DELETE', path: pathOfCopy(copy), timeoutMs: ERASE_TIMEOUT_MS };
-      await zoneOfCopy(trash, copy).client.json(request);
-      terminal.out(`erased ${copyLine(copy)}`);
+    const selection = await purgeSelection(invocation);
+    await purgeVolumes(await openTrashContext(invocation), {
+      selection,
+      confirm: (copies) => confirmErasure(invocation, copies),
+      onFailure: invocation.report,
     });
-    if (trash.unknown.length > 0 && !isOneCopy)
-      throw refused('Other copies may remain. Repeat this command when all machines respond.');
   },
 };

@@ -1,23 +1,12 @@
 // `skein volumes import` and `skein volumes export`: move files into and out of a claim while its pods are stopped.
 
-import { createReadStream, createWriteStream, existsSync, statSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { PassThrough, Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
-import { createGzip } from 'node:zlib';
-import { replaceFile } from '../../../runtime/index.ts';
-import type { ApiList } from '../../client/watch.ts';
-import { withProgressBar } from '../../output/progress-bar.ts';
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
-import { refused, wrongUsage } from '../../shell/failure.ts';
-import type { Terminal } from '../../shell/terminal.ts';
-import { checkedStream, folderSource, isFolder } from '../archive-sources.ts';
-import { exportArchive, hasFiles, importArchive, type ArchiveSource } from '../claim-transfer.ts';
-import { COMPLETE, contentPatch } from '../content-state.ts';
-import { checkedArchive } from '../tar-entries.ts';
-import { withTransferPod, type TransferPod, type TransferTarget } from '../transfer-pod.ts';
-
-const COMPRESSED = /\.t?gz$/;
+import { wrongUsage } from '../../shell/failure.ts';
+import { isFolder } from '../archive-sources.ts';
+import { claimNameOf } from '../volume-flags.ts';
+import { exportVolume, importVolume, openSource } from '../volume-archives.ts';
 
 function argumentsOf({ args, command }: Invocation): {
   readonly claim: string;
@@ -26,50 +15,7 @@ function argumentsOf({ args, command }: Invocation): {
   const [claim, path, ...more] = args.positionals;
   if (claim === undefined || path === undefined || more.length > 0)
     throw wrongUsage(`Specify ${command.usage}.`, command.name);
-  return { claim: claim.replace(/^(pvc|persistentvolumeclaims?)\//, ''), path };
-}
-
-const claimsPath = (namespace: string): string =>
-  `/api/v1/namespaces/${namespace}/persistentvolumeclaims`;
-
-/** Refuses a claim that does not exist. `isRead` also refuses one that has no volume yet. */
-async function targetOf(
-  { session, terminal }: Invocation,
-  claim: string,
-  isRead: boolean,
-): Promise<TransferTarget> {
-  const { client, namespace } = await session();
-  const { items } = await client.json<ApiList>({ path: claimsPath(namespace) });
-  const found = items.find(({ metadata }) => metadata?.name === claim);
-  const names = items.map(({ metadata }) => metadata?.name).join(', ') || 'none';
-  if (found === undefined)
-    throw refused(
-      `Namespace ${namespace} has no claim ${JSON.stringify(claim)}; it has ${names}. Name another namespace with -n, or deploy first.`,
-    );
-  if (found.metadata?.deletionTimestamp !== undefined)
-    throw refused(
-      `Claim ${claim} is being deleted, so no pod can mount it. Retry with a new claim.`,
-    );
-  const conditions = (found.status?.['conditions'] ?? []) as readonly { readonly type: string }[];
-  const isInOtherZone = conditions.some(({ type }) => type === 'skein.dev/OtherZone');
-  if (isRead && found.spec?.['volumeName'] === undefined && !isInOtherZone)
-    throw refused(`Claim ${claim} has no volume yet, so there is nothing to export.`);
-  return { client, namespace, claim, interrupted: terminal.interrupted };
-}
-
-function sourceOf(terminal: Terminal, given: string): ArchiveSource {
-  if (given === '-')
-    return {
-      sizeBytes: undefined,
-      read: () => checkedStream(terminal.input as AsyncIterable<Buffer>, 'Standard input'),
-    };
-  const path = resolve(terminal.directory, given);
-  if (!existsSync(path)) throw refused(`There is no folder or archive ${given}.`);
-  if (isFolder(path)) return folderSource(path, given);
-  return {
-    sizeBytes: COMPRESSED.test(path) ? undefined : statSync(path).size || undefined,
-    read: () => checkedStream(createReadStream(path), given),
-  };
+  return { claim: claimNameOf(claim), path };
 }
 
 export const volumesImportCommand: Command = {
@@ -88,39 +34,16 @@ export const volumesImportCommand: Command = {
   run: async (invocation) => {
     const { args, terminal } = invocation;
     const { claim, path } = argumentsOf(invocation);
-    const source = sourceOf(terminal, path);
-    const target = await targetOf(invocation, claim, false);
-    await withTransferPod(target, async (pod) => {
-      if (args.isSet('replace') !== true && (await hasFiles(pod)))
-        throw refused(
-          `Volume ${claim} has files. Add --replace to delete them; \`skein volumes export\` saves them first.`,
-        );
-      await importArchive(pod, withProgressBar(source.read(), terminal, claim, source.sizeBytes));
-    });
-    await target.client.json({
-      method: 'PATCH',
-      path: `${claimsPath(target.namespace)}/${claim}`,
-      contentType: 'application/merge-patch+json',
-      body: contentPatch(COMPLETE),
-    });
+    const source = openSource(terminal, path);
+    const { client, namespace } = await invocation.session();
+    await importVolume(
+      { client, terminal },
+      { namespace, name: claim },
+      { source, replaces: args.isSet('replace') === true },
+    );
     terminal.out(`imported ${path === '-' ? 'standard input' : path} into volume ${claim}\n`);
   },
 };
-
-/** Resolves when `write` has consumed a complete archive. */
-async function exportThrough(
-  pod: TransferPod,
-  write: (archive: AsyncIterable<Uint8Array>) => Promise<void>,
-): Promise<void> {
-  const out = new PassThrough();
-  await Promise.all([
-    exportArchive(pod, out).then(
-      () => out.end(),
-      (error: Error) => out.destroy(error),
-    ),
-    write(checkedArchive(out, 'The export', () => undefined)),
-  ]);
-}
 
 export const volumesExportCommand: Command = {
   name: 'volumes export',
@@ -138,19 +61,11 @@ export const volumesExportCommand: Command = {
         `${given} is not a new file in an existing folder: give a name such as ${claim}.tar.`,
         command.name,
       );
-    await withTransferPod(await targetOf(invocation, claim, true), (pod) =>
-      exportThrough(pod, (archive) => {
-        const chunks = Readable.from(withProgressBar(archive, terminal, claim));
-        if (given === '-') return pipeline(chunks, terminal.outStream, { end: false });
-        // The file gets its name only when it is complete.
-        return replaceFile(path, (draft) =>
-          pipeline(
-            chunks,
-            COMPRESSED.test(path) ? createGzip() : new PassThrough(),
-            createWriteStream(draft, { mode: 0o600, flush: true }),
-          ),
-        );
-      }),
+    const { client, namespace } = await invocation.session();
+    await exportVolume(
+      { client, terminal },
+      { namespace, name: claim },
+      given === '-' ? undefined : path,
     );
     if (given !== '-') terminal.out(`exported volume ${claim} to ${given}\n`);
   },

@@ -10,7 +10,8 @@ import { PassThrough, Readable } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
 import { FILL_SCRIPT } from '../../../cli/compose/deploy/volume-content.ts';
-import type { Client } from '../../../cli/client/client.ts';
+import { withApi, type Client } from '../../../cli/client/client.ts';
+import { SYSTEM_PORTS } from '../../../cli/client/command-ports.ts';
 import { checkedStream, folderSource } from '../../../cli/storage/archive-sources.ts';
 import { exportArchive, hasFiles, importArchive } from '../../../cli/storage/claim-transfer.ts';
 import { withTransferPod, type TransferPod } from '../../../cli/storage/transfer-pod.ts';
@@ -146,7 +147,10 @@ describe('the transfer of files', () => {
       { metadata: { name: 'db-1', deletionTimestamp: 'now' }, spec, status: { phase: 'Running' } },
       { metadata: { name: 'migrate-1' }, spec, status: { phase: 'Succeeded' } },
     ];
-    const client = { json: () => Promise.resolve({ items }) } as unknown as Client;
+    const client = withApi({
+      json: () => Promise.resolve({ items }),
+      clock: SYSTEM_PORTS.clock,
+    } as unknown as Client);
     const target = {
       client,
       namespace: 'shop',

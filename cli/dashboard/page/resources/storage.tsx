@@ -3,7 +3,8 @@
 import type { VNode } from 'preact';
 import type { Subject } from '../../../../actors/objects/health/finding.ts';
 import { amountOf, sizeText } from '../../amounts.ts';
-import { CLAIM_USAGE_PATH, claimUsage, DISK_INTERVAL_MS, type InstantAnswer } from '../../disks.ts';
+import { CLAIM_USAGE_PATH, claimUsage } from '../../../storage/claim-usage.ts';
+import { DISK_INTERVAL_MS, type InstantAnswer } from '../../disks.ts';
 import { subjectOf } from '../../objects.ts';
 import type { Claim, ClaimRow, Move, StorageClass, Volume } from '../../storage.ts';
 import { claimOf, claimRows, machinesWith } from '../../storage.ts';

@@ -1,0 +1,221 @@
+// Restores objects from a backup into a running cluster, and fills each claim before the workloads that follow it.
+
+import { pathOf, type Resource, fullName } from '../client/resources.ts';
+import { hasData, fileOf, fillClaim, warnIfTorn } from './claim-data.ts';
+import type { ApiObject } from '../client/watch.ts';
+import type { Client } from '../client/client.ts';
+import { CommandFailure, EXIT, asFailure, isNotFound, refused } from '../shell/failure.ts';
+import type { NamedClaim } from './claim-pods.ts';
+import { type StorageContext, UNDO_TIMEOUT_MS } from './storage-context.ts';
+import { claimsBeside } from './claim-groups.ts';
+import { cleanUp } from '../client/waiting.ts';
+import { clientForClaim } from './volume-reports.ts';
+import { goodCopyText } from './claim-copies.ts';
+import { inZoneOfClaim } from './claim-zone.ts';
+import { podsWith } from './claim-holder.ts';
+
+const LEFT = 'already exists, left unchanged';
+const RESTORED = 'restored';
+
+export interface RestoreOptions {
+  /** The path of the backup's file. */
+  readonly backup: string;
+  readonly passphrase: string;
+  readonly isDryRun: boolean;
+  /** Also overwrites existing objects. */
+  readonly overwrites: boolean;
+}
+
+/** Prints the outcome for each object. Resolves with the failures after which it could continue. */
+export async function restoreObjects(
+  context: StorageContext,
+  objects: readonly ApiObject[],
+  options: RestoreOptions,
+): Promise<readonly CommandFailure[]> {
+  const { client, terminal } = context;
+  const { backup, passphrase, isDryRun } = options;
+  const known = await context.resources();
+  const failures: CommandFailure[] = [];
+  const filled = new Set<string>();
+  for (const object of objects) {
+    const { apiVersion = '', kind = '' } = object;
+    const resource = known.ofKind(apiVersion, kind) ?? known.named(kind);
+    const name = fullName(resource, object.metadata?.name ?? '');
+    const claim = claimWithData(backup, object);
+    let outcome: string;
+    try {
+      outcome =
+        claim === undefined
+          ? await restoreObject(client, resource, object, options, false)
+          : await restoreClaim(context, resource, object, claim, options);
+      terminal.out(`${name} ${outcome}${isDryRun ? ' (dry run)' : ''}\n`);
+    } catch (error) {
+      const failure = asFailure(error);
+      if (failure.exitCode === EXIT.unreachable) throw failure;
+      // A workload would start on an empty volume, once something else creates the claim.
+      if (claim !== undefined && !isDryRun && !(await isLive(client, claim)))
+        throw new CommandFailure(
+          failure.exitCode,
+          `${name}: ${failure.message}\nNothing after it was restored.`,
+        );
+      failures.push(failure);
+      terminal.err(`${name}: ${failure.message}\n`);
+      continue;
+    }
+    if (claim === undefined || outcome === LEFT) continue;
+    if (isDryRun) {
+      await warnIfTorn(terminal, backup, claim);
+      continue;
+    }
+
+    // The files are restored before the pods that use the claim are created.
+    const isNew = outcome === RESTORED;
+    const companions = claimsBeside(claim.name, objects).filter((other) => filled.has(other));
+    const createdAt = await inZoneOfClaim(context, claim, isNew, async (there) => {
+      const { spec } = await there.client.api
+        .persistentVolumeClaims(claim.namespace)
+        .get(claim.name);
+      return fillClaim(
+        there,
+        backup,
+        { ...claim, companions, volumeName: spec?.volumeName },
+        passphrase,
+      );
+    }).catch(async (error: unknown) => {
+      // The command ends, because workloads that are restored after a claim would start with missing or partial data.
+      const { message, exitCode } = asFailure(error);
+      const state = isNew ? await deleteUnfilled(client, claim) : 'It may hold partial data.';
+      const remedy = `To restore without this data, move ${fileOf(backup, claim)} away.`;
+      throw new CommandFailure(
+        exitCode,
+        `${name} did not get its data: ${message}\nNothing after it was restored. ${state}\n${remedy}`,
+      );
+    });
+    filled.add(claim.name);
+    terminal.out(`${name} has its data as of ${createdAt}\n`);
+  }
+  const withoutData = objects.filter((object) => claimWithData(backup, object) === undefined);
+  terminal.err(await emptyClaims(backup, withoutData));
+  return failures;
+}
+
+/** The claim, if the backup has its files. */
+function claimWithData(backup: string, { kind, metadata }: ApiObject): NamedClaim | undefined {
+  const { namespace = '', name = '' } = metadata ?? {};
+  const claim = { namespace, name };
+  return kind === 'PersistentVolumeClaim' && hasData(backup, claim) ? claim : undefined;
+}
+
+const isLive = (client: Client, { namespace, name }: NamedClaim): Promise<boolean> =>
+  client.api
+    .persistentVolumeClaims(namespace)
+    .get(name)
+    .then(
+      ({ metadata }) => metadata.deletionTimestamp === undefined,
+      () => false,
+    );
+
+/** Restores the object of a claim whose files follow. */
+async function restoreClaim(
+  context: StorageContext,
+  resource: Resource,
+  object: ApiObject,
+  claim: NamedClaim,
+  options: RestoreOptions,
+): Promise<string> {
+  const { withPendingRestore } = await import('../../actors/index.ts');
+  const owner = (await isLive(context.client, claim))
+    ? context.client
+    : await clientForClaim(context, claim.namespace, claim.name);
+  // A pod that already waits for the claim must not start before it is filled.
+  return restoreObject(owner, resource, withPendingRestore(object as object), options, true);
+}
+
+/** Resolves with a sentence about the outcome. Not repeated after a lost response: the name may be another claim's by then. */
+function deleteUnfilled(client: Client, { namespace, name }: NamedClaim): Promise<string> {
+  const remove = (): Promise<unknown> => client.api.persistentVolumeClaims(namespace).delete(name);
+  return cleanUp(client, remove, UNDO_TIMEOUT_MS).then(
+    () => 'It was deleted again.',
+    () => 'Delete it before you retry.',
+  );
+}
+
+/** A controller may create or change an object, such as a namespace's ServiceAccount, between the read and the write. */
+const restoreObject: typeof tryToRestore = (...args) =>
+  tryToRestore(...args).catch((error: unknown) => {
+    if (asFailure(error).status?.code !== 409) throw error;
+    return tryToRestore(...args);
+  });
+
+async function tryToRestore(
+  client: Client,
+  resource: Resource,
+  object: ApiObject,
+  { isDryRun, overwrites }: RestoreOptions,
+  hasFiles: boolean,
+): Promise<string> {
+  const { name = '', namespace = '' } = object.metadata ?? {};
+  const path = pathOf(resource, namespace, name);
+  const found = await client.json<ApiObject>({ path }).catch((error: unknown) => {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  });
+  if (found?.metadata?.deletionTimestamp !== undefined) {
+    throw refused('it is still being deleted. Retry once it is gone.');
+  }
+  if (found !== undefined && !overwrites) return LEFT;
+  // An existing claim is not overwritten, since its volume cannot change.
+  if (found !== undefined && hasFiles) {
+    const { isRestorePending } = await import('../../actors/index.ts');
+    if (!isRestorePending(found as object)) await refuseUsed(client, namespace, name);
+    return 'already exists, restoring its data';
+  }
+  if (!isDryRun && found === undefined) {
+    await writeBack(client, 'POST', pathOf(resource, namespace), object);
+  } else if (!isDryRun) {
+    const resourceVersion = found?.metadata?.resourceVersion;
+    const body = { ...object, metadata: { ...object.metadata, resourceVersion } };
+    await writeBack(client, 'PUT', path, body);
+  }
+  return found === undefined ? RESTORED : 'overwritten';
+}
+
+/**
+ * Validation gets stricter from release to release. An object that was valid when it was stored is restored unchanged.
+ */
+async function writeBack(
+  client: Client,
+  method: 'POST' | 'PUT',
+  path: string,
+  body: object,
+): Promise<void> {
+  try {
+    await client.json({ method, path, body });
+  } catch (error) {
+    const { code, fields = [] } = asFailure(error).status ?? {};
+    if (code !== 422 || fields.length === 0) throw error;
+    const query = fields.map((field) => `excusedField=${encodeURIComponent(field)}`).join('&');
+    await client.json({ method, path: `${path}?${query}`, body });
+  }
+}
+
+/** Refuses to restore a claim that pods use, because files would change under running programs. */
+async function refuseUsed(client: Client, namespace: string, claim: string): Promise<void> {
+  const users = await podsWith(client, { namespace, name: claim });
+  if (users.length === 0) return;
+  const names = users.map(({ metadata }) => metadata.name).join(', ');
+  throw refused(`pods use it: ${names}. Scale them down, then retry.`);
+}
+
+async function emptyClaims(file: string, objects: readonly ApiObject[]): Promise<string> {
+  const claims = objects.filter(({ kind }) => kind === 'PersistentVolumeClaim');
+  if (claims.length === 0) return '';
+  const names = claims.map(({ metadata }) => metadata?.name).join(', ');
+  let text = `The backup has no data for these claims. Those that were recreated start empty: ${names}.\n`;
+  for (const { metadata } of claims) {
+    const { namespace = '', name = '' } = metadata ?? {};
+    const good = await goodCopyText(fileOf(file, { namespace, name }));
+    if (good !== '') text += `Claim ${name}:${good}\n`;
+  }
+  return text;
+}
