@@ -142,7 +142,7 @@ async function evict(drain: Drain, pod: Pod, deadlineMs: number): Promise<void> 
 
 /** Resolves with the deadline, which is postponed by the time that volumes took to move. */
 async function drainNode(drain: Drain, node: string, deadlineMs: number): Promise<number> {
-  const { client, terminal, resources } = drain;
+  const { client, terminal } = drain;
   const { movesVolumes } = drain.options;
   const isChanged = await setUnschedulable(client, node, true);
   terminal.out(`node/${node} ${isChanged ? '' : 'already '}cordoned\n`);
@@ -157,7 +157,7 @@ async function drainNode(drain: Drain, node: string, deadlineMs: number): Promis
     postponedMs += client.clock.monotonicMs() - startMs;
     pods = await podsToEvict(drain, node);
   }
-  const claims = await localClaims(client, resources, node);
+  const claims = await localClaims(client, node);
   if (claims !== '') {
     const remedy = movesVolumes ? '' : 'To take them to other machines, add --move-volumes.\n';
     terminal.err(

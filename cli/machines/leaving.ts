@@ -5,6 +5,7 @@ import { localClaims } from '../storage/local-data.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { moveVolumesOff } from '../storage/volume-moves.ts';
 import { refused } from '../shell/failure.ts';
+import type { OperationContext } from '../client/session.ts';
 
 /** The peer answers only after it has left: it hands over its images, and waits for its pods to end. */
 const LEAVE_TIMEOUT_MS = 300_000;
@@ -17,14 +18,13 @@ export interface LeaveOptions {
 
 /** Resolves with the name of the peer that has left. */
 export async function leaveCluster(
-  { client, resources }: Session,
-  terminal: Terminal,
+  { client, terminal }: OperationContext,
   { movesVolumes, leavesData }: LeaveOptions,
 ): Promise<string> {
   const { status } = await client.api.peerStatuses.get('self');
   const isWitness = status.witnesses?.includes(status.name) === true;
   if (movesVolumes) await moveVolumesOff(client, status.name, terminal);
-  const claims = await localClaims(client, await resources(), status.name);
+  const claims = await localClaims(client, status.name);
   if (claims !== '' && !leavesData) {
     throw refused(
       `These claims have their data on ${status.name} only, and it stays behind when the peer leaves:\n${claims}Add --move-volumes to take them to other machines, or --leave-data to go without them.`,

@@ -6,10 +6,12 @@ import { parseArgs } from 'node:util';
 import { peerFlags, type Command } from './command.ts';
 import { wrongUsage } from './failure.ts';
 
+type CommandSyntax = Omit<Command, 'run'>;
+
 const helpFlag: FlagDefinitions = { help: { short: 'h', help: 'show this help' } };
 
 /** All flags that a command accepts. */
-export const flagsOf = (command: Command): FlagDefinitions => ({
+export const flagsOf = (command: CommandSyntax): FlagDefinitions => ({
   ...(command.asksPeer ? peerFlags : {}),
   // A command may have a --zone of its own.
   ...command.flags,
@@ -55,7 +57,7 @@ function normalise(
 }
 
 /** Throws a usage error for an unknown flag, a missing value, or a value where there must be none. */
-function checkFlag(command: Command, flags: FlagDefinitions, token: OptionToken): void {
+function checkFlag(command: CommandSyntax, flags: FlagDefinitions, token: OptionToken): void {
   const { name, rawName, value, inlineValue } = token;
   const of = `of \`skein ${command.name}\``;
   const flag = flags[name];
@@ -75,7 +77,7 @@ function checkFlag(command: Command, flags: FlagDefinitions, token: OptionToken)
   throw wrongUsage(`The flag --${name} ${of} needs a value${remedy}.`, command.name);
 }
 
-function parse(command: Command, flags: FlagDefinitions, argv: readonly string[]) {
+function parse(command: CommandSyntax, flags: FlagDefinitions, argv: readonly string[]) {
   const options = Object.fromEntries(
     Object.entries(flags).map(([name, { short, value }]) => [
       name,
@@ -101,7 +103,7 @@ function parse(command: Command, flags: FlagDefinitions, argv: readonly string[]
 }
 
 /** Throws a usage error for unknown flags, missing values and values of switches. */
-export function parseArguments(command: Command, given: readonly string[]): Arguments {
+export function parseArguments(command: CommandSyntax, given: readonly string[]): Arguments {
   const flags = flagsOf(command);
   const { words, switches } = normalise(given, flags);
   const { values, positionals, tokens } = parse(command, flags, words);

@@ -4,7 +4,7 @@ import type { Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { assertServices } from '../service/systemd.ts';
 import { installSyntax } from '../service/service-flags.ts';
-import { withRestoration } from '../../storage/restore-choice.ts';
+import { withRestoration } from '../../storage/restore-flags.ts';
 
 export const installCommand: Command = {
   ...installSyntax,
@@ -23,20 +23,8 @@ export const installCommand: Command = {
       throw wrongUsage('--passphrase-file needs --restore FILE.', 'install');
     }
     assertServices('install', terminal);
-    const [{ parseInstallation }, { install }, { fillPendingClaims }] = await Promise.all([
-      import('../service/install-flags.ts'),
-      import('../service/installation.ts'),
-      import('../../storage/pending-claims.ts'),
-    ]);
+    const [{ parseInstallation }, { install }] = await Promise.all([import('../service/install-flags.ts'), import('../service/installation.ts')]);
     const { request, merged } = await parseInstallation(args, terminal);
-    await install(terminal, request, {
-      withRestoration: (options) => withRestoration({ ...invocation, args: merged }, options),
-      fillClaims: (session, file, passphrase) =>
-        fillPendingClaims(
-          { ...invocation, session: () => Promise.resolve(session) },
-          file,
-          passphrase,
-        ),
-    });
+    await install(terminal, request, (options) => withRestoration({ terminal, args: merged }, options));
   },
 };

@@ -20,7 +20,8 @@ export const leaveCommand: Command = {
     if (args.positionals.length > 0) {
       throw wrongUsage('Specify the peer with --peer: `skein leave --peer NAME`.', 'leave');
     }
-    const name = await leaveCluster(await session(), terminal, {
+    const { client } = await session();
+const name = await leaveCluster({ client, terminal }, {
       movesVolumes: args.isSet('move-volumes') === true,
       leavesData: args.isSet('leave-data') === true,
     });

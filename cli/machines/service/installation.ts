@@ -22,6 +22,7 @@ import { STATIC_PODS } from './service-flags.ts';
 import { commandText } from './unit.ts';
 import { findingLine } from '../../health/diagnosis.ts';
 import type { Session } from '../../client/session.ts';
+import { fillPendingClaims } from '../../storage/pending-claims.ts';
 
 const NO_PEER: StoredPeer = { id: undefined, choice: undefined, state: 'new' };
 const STATUS_HINT = '`systemctl status skein` and `journalctl -u skein` show the service.\n';
@@ -40,13 +41,8 @@ export interface InstallationRequest extends DataRequest {
   readonly onlyPrepares: boolean;
 }
 
-/** The steps that restore a cluster from a backup. */
-export interface RestoreSteps {
-  /** Adds the backup and its passphrase to the options, if the user has named one. */
-  readonly withRestoration: (options: HostOptions) => Promise<HostOptions>;
-  /** A claim that cannot be filled yet is reported, and keeps waiting. */
-  readonly fillClaims: (session: Session, file: string, passphrase: string) => Promise<unknown>;
-}
+/** Adds the backup and its passphrase to the options, if the user has named one. */
+type WithRestoration = (options: HostOptions) => Promise<HostOptions>;
 
 interface Installation extends InstallationRequest {
   readonly replacesData: boolean;
@@ -58,7 +54,7 @@ interface Installation extends InstallationRequest {
 async function checkRequest(
   terminal: Terminal,
   request: InstallationRequest,
-  restore: RestoreSteps,
+  withRestoration: WithRestoration,
 ): Promise<Installation> {
   const { stored } = request;
   const { dataDirectory } = request.options;
@@ -74,7 +70,7 @@ async function checkRequest(
   }
   const missingPeer =
     stored.id === undefined ? await confirmMissingData(terminal, request) : undefined;
-  const options = await restore.withRestoration(request.options);
+  const options = await withRestoration(request.options);
   const replacesData = plan !== 'keep';
   const formerPeer = replacesData ? stored.id : missingPeer;
   return { ...request, options, replacesData, formerPeer };
@@ -128,9 +124,9 @@ async function removeFormerPeer({ options, stored, formerPeer }: Installation): 
 export async function install(
   terminal: Terminal,
   request: InstallationRequest,
-  restore: RestoreSteps,
+  withRestoration: WithRestoration,
 ): Promise<void> {
-  const installation = await checkRequest(terminal, request, restore);
+  const installation = await checkRequest(terminal, request, withRestoration);
   const { options, flags, isService, replacesData } = installation;
   const { dataDirectory } = options;
   // Throws for a wrong --internal-ip.
@@ -158,8 +154,7 @@ export async function install(
   if (membership.isWitness !== true) await probeNode(membership.name, dataDirectory, terminal);
   const { file, passphrase } = options.restore ?? {};
   if (file !== undefined && passphrase !== undefined && existsSync(`${file}.volumes`)) {
-    await withOwnPeer(dataDirectory, terminal, (session) =>
-      restore.fillClaims(session, file, passphrase),
+    await withOwnPeer(dataDirectory, terminal, ({ client }) => fillPendingClaims({ client, terminal }, file, passphrase),
     );
   }
   terminal.out(STATUS_HINT);

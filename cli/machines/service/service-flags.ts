@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { wrongUsage } from '../../shell/failure.ts';
 import type { Arguments, FlagDefinitions } from '../../shell/flags.ts';
 import { hostFlags } from '../host/host-flags.ts';
-import { restoreFlags } from '../../storage/restore-choice.ts';
+import { restoreFlags } from '../../storage/restore-flags.ts';
 import type { Command } from '../../shell/command.ts';
 import type { ServiceChanges } from './installation-plan.ts';
 import { parseArguments } from '../../shell/arguments.ts';
