@@ -1,6 +1,6 @@
 // Finds the objects that a command line names: by kind and name, by labels, or by files that contain them.
 
-import { filedObjects } from './apply/filed-objects.ts';
+import { filedObjects } from './apply/file-flags.ts';
 import type { Client } from '../client/client.ts';
 import type { Invocation } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';

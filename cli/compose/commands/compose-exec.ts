@@ -7,14 +7,14 @@ import {
   invocationOf,
   podsOf,
   podState,
-} from '../in-project.ts';
+} from '../service-flags.ts';
 import { randomBytes } from 'node:crypto';
 import { recordedImages } from '../deploy/project-images.ts';
 import { readLocalContent } from '../deploy/local-files.ts';
 import { ONE_OFF, oneOffPod } from '../translate/one-off.ts';
 import { namedAccounts } from '../translate/service-image.ts';
 import { translateProject } from '../translate/translate.ts';
-import { pairOf } from '../../objects/create/maker.ts';
+import { pairOf } from '../../objects/create/maker-flags.ts';
 import { visible } from '../../output/table.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';

@@ -6,7 +6,7 @@ import {
   invocationOf,
   podsOf,
   type InProject,
-} from '../in-project.ts';
+} from '../service-flags.ts';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { serviceNameOf } from '../deploy/plan.ts';

@@ -10,7 +10,7 @@ import { withProjectLock } from '../deploy/project-lock.ts';
 import type { ProjectObjects } from '../deploy/project-objects.ts';
 import { printSummary } from '../deploy/summary.ts';
 import { applicationAt, previousVersion, readVersions, type Version } from '../deploy/versions.ts';
-import { confirmProject, inProject, selectionFlags } from '../in-project.ts';
+import { confirmProject, inProject, selectionFlags } from '../service-flags.ts';
 import { connectProject, projectFlags, projectOf } from '../project-flags.ts';
 import type { Application } from '../translate/context.ts';
 import type { ServiceImage } from '../translate/service-image.ts';

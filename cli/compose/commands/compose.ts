@@ -7,7 +7,7 @@ import {
   invocationOf,
   podsOf,
   podState,
-} from '../in-project.ts';
+} from '../service-flags.ts';
 import { composeExecCommands } from './compose-exec.ts';
 import { composeLifecycleCommands } from './compose-lifecycle.ts';
 import { composeVersionCommands } from './compose-versions.ts';

@@ -22,7 +22,7 @@ import type { ProjectObjects } from '../deploy/project-objects.ts';
 import { removeRecords } from '../deploy/project-records.ts';
 import { awaitStoppedPods, removeObsolete } from '../deploy/removal.ts';
 import { printSummary } from '../deploy/summary.ts';
-import { confirmProject } from '../in-project.ts';
+import { confirmProject } from '../service-flags.ts';
 import {
   connectProject,
   optionalProjectOf,

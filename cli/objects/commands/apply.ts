@@ -2,7 +2,7 @@
 
 import type { ApplyOptions, Placed } from '../apply/apply-manifest.ts';
 import { applyManifest, foreseenOutcome } from '../apply/apply-manifest.ts';
-import { filedObjects } from '../apply/filed-objects.ts';
+import { filedObjects } from '../apply/file-flags.ts';
 import type { Manifest } from '../apply/manifests.ts';
 import { objectsToPrune, prunedKinds } from '../apply/prune.ts';
 import type { Command, Invocation } from '../../shell/command.ts';

@@ -1,14 +1,14 @@
 // `skein create`: creates objects from files or from a few flags.
 
-import { filedObjects } from '../apply/filed-objects.ts';
+import { filedObjects } from '../apply/file-flags.ts';
 import { eachOf, namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { accessMakers } from '../create/access-makers.ts';
 import { dataMakers } from '../create/data-makers.ts';
-import { createCommandOf } from '../create/maker.ts';
+import { createCommandOf } from '../create/maker-flags.ts';
 import { networkMakers } from '../create/network-makers.ts';
 import { policyMakers } from '../create/policy-makers.ts';
 import { workloadMakers } from '../create/workload-makers.ts';
-import { writeFlags, writeOptionsOf, makeObject } from '../write-options.ts';
+import { writeFlags, writeOptionsOf, makeObject } from '../write-flags.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { fileFlags } from './apply.ts';
 import { createTokenCommand } from './create-token.ts';

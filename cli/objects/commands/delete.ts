@@ -1,6 +1,6 @@
 // `skein delete`: deletes objects from a file, by name or by labels, and waits until they are gone.
 
-import { filedObjects } from '../apply/filed-objects.ts';
+import { filedObjects } from '../apply/file-flags.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { eachOf, namespaceFlag, selectorFlag } from '../../shell/command.ts';
 import { delay } from '../../client/command-ports.ts';

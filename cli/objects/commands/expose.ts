@@ -9,8 +9,8 @@ import {
   pairsOf,
   portOf,
   type Fields,
-} from '../create/maker.ts';
-import { writeFlags, writeOptionsOf } from '../write-options.ts';
+} from '../create/maker-flags.ts';
+import { writeFlags, writeOptionsOf } from '../write-flags.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { askedByName, objectsOf } from '../object-selection.ts';
 import type { Found } from '../../output/object-output.ts';

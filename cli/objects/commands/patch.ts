@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { eachOf, namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
-import { writeFlags, writeOptionsOf } from '../write-options.ts';
+import { writeFlags, writeOptionsOf } from '../write-flags.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { askedByName, objectsOf } from '../object-selection.ts';
 import { pathOf } from '../../client/resources.ts';

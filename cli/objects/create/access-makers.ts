@@ -1,8 +1,8 @@
 // `skein create` for access control: ServiceAccounts, roles and their bindings.
 
 import { wrongUsage } from '../../shell/failure.ts';
-import type { Fields, Maker, Order } from './maker.ts';
-import { givenFields, listed, neededText, pairsOf } from './maker.ts';
+import type { Fields, Maker, Order } from './maker-flags.ts';
+import { givenFields, listed, neededText, pairsOf } from './maker-flags.ts';
 import type { FlagDefinitions } from '../../shell/flags.ts';
 
 const GROUP = 'rbac.authorization.k8s.io';

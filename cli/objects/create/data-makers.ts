@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { refused, wrongUsage } from '../../shell/failure.ts';
-import { givenFields, neededText, pairOf, type Maker, type Order } from './maker.ts';
+import { givenFields, neededText, pairOf, type Maker, type Order } from './maker-flags.ts';
 import type { FlagDefinitions } from '../../shell/flags.ts';
 
 const sourceFlags: FlagDefinitions = {

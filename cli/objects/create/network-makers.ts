@@ -1,8 +1,8 @@
 // `skein create` for Services and Ingresses.
 
 import { wrongUsage } from '../../shell/failure.ts';
-import type { Fields, Maker, Order } from './maker.ts';
-import { givenFields, listed, neededText, numberOrText, pairsOf, portOf } from './maker.ts';
+import type { Fields, Maker, Order } from './maker-flags.ts';
+import { givenFields, listed, neededText, numberOrText, pairsOf, portOf } from './maker-flags.ts';
 
 const TYPES: Readonly<Record<string, string>> = {
   clusterip: 'ClusterIP',

@@ -13,8 +13,8 @@ import {
   pairsOf,
   portOf,
   type Fields,
-} from '../../objects/create/maker.ts';
-import { writeFlags, writeOptionsOf } from '../../objects/write-options.ts';
+} from '../../objects/create/maker-flags.ts';
+import { writeFlags, writeOptionsOf } from '../../objects/write-flags.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
 import { pathOf } from '../../client/resources.ts';

@@ -1,8 +1,8 @@
 // `skein create KIND NAME`: creates an object from a few flags, the same one that kubectl would create.
 
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
-import type { WriteOptions } from '../write-options.ts';
-import { writeFlags, writeOptionsOf, makeObject } from '../write-options.ts';
+import type { WriteOptions } from '../write-flags.ts';
+import { writeFlags, writeOptionsOf, makeObject } from '../write-flags.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { fullName, type Resource } from '../../client/resources.ts';
 import type { ApiObject } from '../../client/watch.ts';
