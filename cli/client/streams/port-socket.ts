@@ -14,8 +14,20 @@ const CONNECT_MS = 5_000;
 const UNSENT_LIMIT_BYTES = 1024 * 1024;
 /** Each channel begins with the number of its port. */
 const PORT_BYTES = 2;
+/** The only close code with which a peer of any release reports that the pod has ended the connection. */
+const NORMAL_CLOSURE = 1000;
 
-/** Connects a local connection to the port. Resolves when either side has ended. Rejects if the peer refuses. */
+/** Sends a TCP reset, so that the local client does not take a cut for the end of the data. */
+function resetConnection(local: Socket): void {
+  // A socket that is shutting down cannot be reset.
+  if (local.writable) local.resetAndDestroy();
+  else local.destroy();
+}
+
+/**
+ * Connects a local connection to the port. Resolves when either side has ended, with the text of the error channel if
+ * it had any. Rejects if the peer refuses.
+ */
 export function joinPort(
   peer: PeerAccess,
   path: string,
@@ -52,17 +64,17 @@ export function joinPort(
     }
   });
   return new Promise((resolve, reject: (failure: CommandFailure) => void) => {
-    const end = (): void => void local.end();
     socket.on('unexpected-response', (_request, response) => {
       local.destroy();
       void refusalOf(response, response.statusCode ?? 0, 'port-forward').then(reject, reject);
     });
     socket.on('error', (error) => {
-      local.destroy();
+      resetConnection(local);
       reject(unreachablePeer(`Lost the connection to ${peer.server}: ${error.message}.`, error));
     });
-    socket.on('close', () => {
-      end();
+    socket.on('close', (code) => {
+      if (code === NORMAL_CLOSURE && errorText === '') local.end();
+      else resetConnection(local);
       resolve(errorText === '' ? undefined : errorText);
     });
   });
