@@ -1,6 +1,13 @@
 // All commands, in the order of the help.
 
-import { composeCommands } from './compose/commands/compose.ts';
+import {
+  composeConfigCommand,
+  composeLogsCommand,
+  composePsCommand,
+} from './compose/commands/compose.ts';
+import { composeExecCommands } from './compose/commands/compose-exec.ts';
+import { composeLifecycleCommands } from './compose/commands/compose-lifecycle.ts';
+import { composeVersionCommands } from './compose/commands/compose-versions.ts';
 import { zonesGrowCommand } from './zones/commands/zones-grow.ts';
 import type { Command } from './shell/command.ts';
 import { alertsCommand } from './health/commands/alerts.ts';
@@ -20,12 +27,13 @@ import { completionCommand } from './shell/commands/completion.ts';
 import { cordonCommand, uncordonCommand } from './machines/commands/cordon.ts';
 import { cpCommand } from './workloads/commands/cp.ts';
 import { createCommands } from './objects/commands/create.ts';
+import { createTokenCommand } from './objects/commands/create-token.ts';
 import { credentialCommands } from './compose/commands/credentials.ts';
 import { dashboardCommand } from './dashboard/commands/dashboard.ts';
 import { dashboardPublishCommand } from './dashboard/commands/dashboard-publish.ts';
 import { deleteCommand } from './objects/commands/delete.ts';
 import { demoCommand } from './machines/commands/demo.ts';
-import { deployCommand, undeployCommand } from './compose/commands/deploy.ts';
+import { deployCommands } from './compose/commands/deploy.ts';
 import { describeCommand } from './objects/commands/describe.ts';
 import { diffCommand } from './objects/commands/diff.ts';
 import { doctorCommand } from './health/commands/doctor.ts';
@@ -99,7 +107,19 @@ import { volumesMoveCommand } from './storage/commands/volumes-move.ts';
 import { zonesLostCommand } from './zones/commands/zones-lost.ts';
 
 export const commandGroups: CommandGroups = [
-  ['Compose projects', [deployCommand, undeployCommand, ...composeCommands, ...credentialCommands]],
+  [
+    'Compose projects',
+    [
+      ...deployCommands,
+      composePsCommand,
+      composeLogsCommand,
+      ...composeExecCommands,
+      ...composeLifecycleCommands,
+      ...composeVersionCommands,
+      composeConfigCommand,
+      ...credentialCommands,
+    ],
+  ],
   [
     'Peers',
     [
@@ -202,7 +222,7 @@ export const commandGroups: CommandGroups = [
       explainCommand,
     ],
   ],
-  ['New objects', [...createCommands, runCommand, exposeCommand]],
+  ['New objects', [...createCommands, createTokenCommand, runCommand, exposeCommand]],
   [
     'Workloads',
     [

@@ -4,6 +4,13 @@ import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import type { Subject } from '../../actors/objects/health/finding.ts';
 import { subjectOf, type AnyObject } from './objects.ts';
+import {
+  ingressPathUrls,
+  preferHttps,
+  servicePortUrls,
+  urlOf,
+  type RouteUrl,
+} from '../output/route-urls.ts';
 
 interface Reference {
   readonly kind?: string;
@@ -42,47 +49,22 @@ export interface Routing {
   readonly gateways: readonly Gateway[];
 }
 
-export interface ServedUrl {
+export interface ServedUrl extends RouteUrl {
   /** The Ingress, HTTPRoute or Service that has the URL. */
   readonly subject: Subject;
-  /** `*` stands for a host or address that is not known. */
-  readonly url: string;
-  /** False for wildcards, patterns and other protocols than HTTP, which a browser cannot open. */
-  readonly isLink: boolean;
   readonly services: readonly Subject[];
 }
-
-const LINK = /^https?:\/\/(?:[\w.-]+|\[[\da-f:]+\])(?::\d+)?(?:\/[\w./~%-]*)?$/i;
 
 /** Stands in for a Gateway that the user may not read. */
 const PLAIN: Listener = { name: '', port: 80, protocol: 'HTTP' };
 
-function urlOf(
-  scheme: string,
-  host = '*',
-  port?: number,
-  path = '/',
-): Pick<ServedUrl, 'url' | 'isLink'> {
-  const isUsual = port === undefined || port === { http: 80, https: 443 }[scheme];
-  const shown = host.includes(':') ? `[${host}]` : host;
-  const url = `${scheme}://${shown}${isUsual ? '' : `:${port}`}${path === '/' ? '' : path}`;
-  return { url, isLink: LINK.test(url) };
-}
-
 function ingressUrls(ingress: Ingress): readonly ServedUrl[] {
   const subject = subjectOf('Ingress', ingress);
-  const { rules = [], tls = [], defaultBackend } = ingress.spec ?? {};
-  const own = ingress.status?.loadBalancer?.ingress?.[0];
-  const secured = tls.flatMap(({ hosts = [] }) => hosts);
-  const fallback = defaultBackend === undefined ? [] : [{ path: '/', backend: defaultBackend }];
-  return [...rules, {}].flatMap(({ host, http }: (typeof rules)[number]) => {
-    const isTls = secured.some((one) => one === host || one === host?.replace(/^[^.]+/, '*'));
-    return (http?.paths ?? fallback).map(({ path, backend: { service } }) => ({
-      subject,
-      ...urlOf(isTls ? 'https' : 'http', host ?? own?.hostname ?? own?.ip, undefined, path),
-      services: service === undefined ? [] : [{ ...subject, kind: 'Service', name: service.name }],
-    }));
-  });
+  return ingressPathUrls(ingress).map(({ service, ...url }) => ({
+    subject,
+    ...url,
+    services: service === undefined ? [] : [{ ...subject, kind: 'Service', name: service }],
+  }));
 }
 
 /** The host that both a route and a listener accept. */
@@ -138,22 +120,11 @@ function httpRouteUrls(route: HttpRoute, gateways: readonly Gateway[]): readonly
 
 export function loadBalancerUrls(service: Service): readonly ServedUrl[] {
   const subject = subjectOf('Service', service);
-  const own = service.status?.loadBalancer?.ingress?.[0];
-  if (own === undefined) return [];
-  return (service.spec?.ports ?? []).map(({ name = '', port, protocol = 'TCP', appProtocol }) => {
-    const usual = { 80: 'http', 8080: 'http', 443: 'https' }[port];
-    const web = /^https?\b/.exec(appProtocol ?? name)?.[0] ?? usual;
-    const scheme = protocol === 'TCP' ? (web ?? 'tcp') : protocol.toLowerCase();
-    return { subject, ...urlOf(scheme, own.hostname ?? own.ip, port), services: [subject] };
-  });
+  return servicePortUrls(service).map((url) => ({ subject, ...url, services: [subject] }));
 }
 
-/** An HTTP URL is left out if it is also served over HTTPS. */
-export function routedUrls({ ingresses, routes, gateways }: Routing): readonly ServedUrl[] {
-  const all = [
+export const routedUrls = ({ ingresses, routes, gateways }: Routing): readonly ServedUrl[] =>
+  preferHttps([
     ...ingresses.flatMap(ingressUrls),
     ...routes.flatMap((route) => httpRouteUrls(route, gateways)),
-  ];
-  const urls = new Set(all.map(({ url }) => url));
-  return all.filter(({ url }) => !url.startsWith('http:') || !urls.has(`https:${url.slice(5)}`));
-}
+  ]);

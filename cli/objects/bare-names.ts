@@ -99,8 +99,7 @@ export async function similarText(session: Session, name: string): Promise<strin
     String,
   );
   if (meant !== undefined) return ` Did you mean ${meant}?`;
-  const path = `/api/v1/namespaces/${encodeURIComponent(name)}`;
-  return session.client.json({ path }).then(
+  return session.client.api.namespaces.get(name).then(
     () => ` For the namespace of this name, use -n ${name}.`,
     () => '',
   );
@@ -109,13 +108,13 @@ export async function similarText(session: Session, name: string): Promise<strin
 /** Throws if the namespace does not exist. A user who may not read it is not told. */
 export async function requireNamespace(client: Client, namespace: string): Promise<void> {
   try {
-    await client.json({ path: `/api/v1/namespaces/${encodeURIComponent(namespace)}` });
+    await client.api.namespaces.get(namespace);
   } catch (error) {
     if (!isNotFound(error)) return;
-    const all = await client.json<ApiList>({ path: '/api/v1/namespaces' }).catch(() => undefined);
+    const all = await client.api.namespaces.list().catch(() => []);
     const meant = closestTo(
       namespace,
-      all?.items.map(({ metadata }) => metadata!.name!) ?? [],
+      all.map(({ metadata }) => metadata.name),
       String,
     );
     const hint =

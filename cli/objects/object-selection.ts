@@ -1,11 +1,8 @@
-// Finds the objects that a command line names: by kind and name, by labels, or by files that contain them.
+// Reads selected objects of any kind: one by name, or a list page by page.
 
-import { filedObjects } from './apply/file-flags.ts';
 import type { Client } from '../client/client.ts';
-import type { Invocation } from '../shell/command.ts';
-import { wrongUsage } from '../shell/failure.ts';
 import type { Found } from '../output/object-output.ts';
-import { groupVersion, pathOf, targetsOf, type Target } from '../client/resources.ts';
+import { groupVersion, pathOf, type Target } from '../client/resources.ts';
 import type { ApiList, ApiObject } from '../client/watch.ts';
 import { withQuery } from '../client/api/collection.ts';
 
@@ -70,40 +67,4 @@ export async function objectsOf(
     found.push(...objects.map((object) => ({ resource, object: { ...typed, ...object } })));
   }
   return found;
-}
-
-/**
- * The objects in the files of -f, or else the objects that the arguments name. Throws a usage error if both are given.
- */
-export async function askedObjects(invocation: Invocation): Promise<readonly Asked[]> {
-  const { args, command } = invocation;
-  const isByFile = args.texts('filename').length > 0;
-  const isEverywhere = args.isSet('all-namespaces') === true;
-  if (isByFile && args.positionals.length > 0) {
-    throw wrongUsage('Give -f FILE or KIND NAME, not both.', command.name);
-  }
-  if (isByFile) {
-    const placed = await filedObjects(invocation);
-    return placed.map(({ resource, namespace, manifest }) => ({
-      resource,
-      namespace,
-      name: manifest.name,
-    }));
-  }
-  const session = await invocation.session();
-  const targets = targetsOf(await session.resources(), args.positionals, command.name);
-  if (isEverywhere && targets.some(({ name, resource }) => name !== '' && resource.namespaced)) {
-    throw wrongUsage('A name cannot be combined with -A: omit one of them.', command.name);
-  }
-  const namespace = isEverywhere ? '' : session.namespace;
-  return targets.map((target) => ({ ...target, namespace }));
-}
-
-/** Like `askedObjects`, but each object must have a name. Throws a usage error for a kind alone. */
-export async function askedByName(invocation: Invocation): Promise<readonly Asked[]> {
-  const all = await askedObjects(invocation);
-  const unnamed = all.find(({ name }) => name === '');
-  if (unnamed === undefined) return all;
-  const { plural, singular } = unnamed.resource;
-  throw wrongUsage(`Specify ${plural} by name: ${singular}/NAME.`, invocation.command.name);
 }

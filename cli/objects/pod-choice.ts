@@ -3,9 +3,9 @@
 import { asFailure, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
 import { pathOf } from '../client/resources.ts';
 import type { Session } from '../client/session.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
+import type { ApiObject } from '../client/watch.ts';
 import { elsewhereText, findNamed } from './bare-names.ts';
-import { withQuery } from '../client/api/collection.ts';
+import type { Stored } from '../../actors/index.ts';
 
 interface Expression {
   readonly key: string;
@@ -46,16 +46,17 @@ export function podSelectorOf(object: ApiObject): string | undefined {
   return selectorText(isService ? { matchLabels: selector as Record<string, string> } : selector);
 }
 
-const isReady = ({ status }: ApiObject): boolean =>
-  ((status?.['conditions'] ?? []) as readonly { type: string; status: string }[]).some(
-    ({ type, status: value }) => type === 'Ready' && value === 'True',
-  );
+type StoredPod = Stored<'Pod'>;
 
-const isLeaving = ({ metadata }: ApiObject): boolean => metadata?.deletionTimestamp !== undefined;
+const isReady = ({ status }: StoredPod): boolean =>
+  status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') ===
+  true;
+
+const isLeaving = ({ metadata }: StoredPod): boolean => metadata.deletionTimestamp !== undefined;
 
 /** Sorts pods by usefulness: pods that are ready and not being deleted come first. */
-function bestFirst(pods: readonly ApiObject[]): readonly ApiObject[] {
-  const rank = (pod: ApiObject): number => (isReady(pod) ? 0 : 2) + (isLeaving(pod) ? 1 : 0);
+function bestFirst(pods: readonly StoredPod[]): readonly StoredPod[] {
+  const rank = (pod: StoredPod): number => (isReady(pod) ? 0 : 2) + (isLeaving(pod) ? 1 : 0);
   return [...pods].sort((a, b) => rank(a) - rank(b));
 }
 
@@ -64,14 +65,12 @@ export async function findPods(
   session: Session,
   target: string | undefined,
   selector: string | undefined,
-): Promise<readonly ApiObject[]> {
+): Promise<readonly StoredPod[]> {
   const { client, namespace } = session;
   const resources = await session.resources();
   const pods = resources.named('pods');
-  const select = async (labelSelector: string): Promise<readonly ApiObject[]> => {
-    const path = withQuery(pathOf(pods, namespace), { labelSelector });
-    return bestFirst((await client.json<ApiList>({ path })).items);
-  };
+  const select = async (labelSelector: string): Promise<readonly StoredPod[]> =>
+    bestFirst(await client.api.pods(namespace).list({ query: { labelSelector } }));
   if (target === undefined) return select(selector ?? '');
   const [kind, name] = target.includes('/') ? target.split('/', 2) : ['pods', target];
   if (name === undefined || name === '') {
@@ -88,7 +87,7 @@ export async function findPods(
     const { message, status } = asFailure(error);
     throw refused(message + (await elsewhereText(session, name)), status);
   }
-  if (resource === pods) return [object];
+  if (resource === pods) return [object as object as StoredPod];
   const found = podSelectorOf({ kind: resource.kind, ...object });
   if (found === undefined) throw refused(`${target} has no pod selector.`);
   const chosen = await select(found);

@@ -4,10 +4,8 @@ import type { Invocation } from '../shell/command.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import type { Found } from '../output/object-output.ts';
 import { OUTPUT_HELP, objectPrinter } from '../output/object-printer.ts';
-import { fullName, pathOf } from '../client/resources.ts';
-import type { ApiObject } from '../client/watch.ts';
+import { fullName } from '../client/resources.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
-import { withQuery } from '../client/api/collection.ts';
 
 export const writeFlags: FlagDefinitions = {
   'dry-run': {
@@ -56,22 +54,4 @@ export function writeOptionsOf({ args, terminal, command }: Invocation): WriteOp
       terminal.out(format === 'yaml' && printed++ > 0 ? `---\n${text}` : text);
     },
   };
-}
-
-/** Creates the object, unless this is a client-side dry run, and prints the result. Throws the API's error. */
-export async function makeObject(
-  invocation: Invocation,
-  options: WriteOptions,
-  { resource, object }: Found,
-  done = 'created',
-): Promise<void> {
-  if (options.dryRun === 'client') {
-    options.report({ resource, object }, done);
-    return;
-  }
-  const { client, namespace } = await invocation.session();
-  const within = object.metadata?.namespace ?? namespace;
-  const path = withQuery(pathOf(resource, within), options.query);
-  const made = await client.json<ApiObject>({ method: 'POST', path, body: object });
-  options.report({ resource, object: made }, done);
 }

@@ -171,7 +171,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   ],
   "a Compose project's volume is deleted": [
     ['cli/compose/deploy/plan', '&& !deletesVolumes', '&& false', 'cli/compose/deploy'],
-    ['cli/compose/commands/deploy', 'keepsVolumes && isClaim(object)', 'false', 'cli/compose/deploy'],
+    ['cli/compose/deploy/undeploy-project', 'keepsVolumes && isClaim(object)', 'false', 'cli/compose/deploy'],
   ],
   'a folder is copied into a volume': [
     ['cli/storage/archive-sources', 'writer !== undefined', 'false', 'cli/storage/volume-transfer'],

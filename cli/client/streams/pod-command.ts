@@ -9,14 +9,15 @@ import { fstatSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { PodImageStatus } from '../../../actors/index.ts';
-import { pathOf } from '../resources.ts';
 import { waitUntil } from '../watch.ts';
 import { visible } from '../../output/table.ts';
-import type { Invocation } from '../../shell/command.ts';
-import { asFailure, isNotFound, refused } from '../../shell/failure.ts';
+import { asFailure, refused } from '../../shell/failure.ts';
 import type { AttachedPod } from './attachment.ts';
 import { runExec } from './exec-socket.ts';
 import { joinTerminal, pathTo, type Wants } from './joined-terminal.ts';
+import type { Client } from '../client.ts';
+import type { OperationContext } from '../session.ts';
+import { repeatUntilAborted } from '../command-ports.ts';
 
 const REMOVAL_TIMEOUT_MS = 60_000;
 /** Kubernetes' exit code for a container that did not start. */
@@ -96,7 +97,10 @@ function idlePodsOf(pod: Pod, builtInImage: string): readonly Pod[] {
 }
 
 /** Resolves with false if the idle process cannot start. */
-async function awaitIdle({ session, terminal }: Invocation, pod: AttachedPod): Promise<boolean> {
+async function awaitIdle(
+  { client, terminal }: OperationContext,
+  pod: AttachedPod,
+): Promise<boolean> {
   let isRunning = false;
   const isDecided = (found: object | undefined): boolean => {
     if (found === undefined) throw refused(`pod/${pod.name} was deleted before its command began.`);
@@ -114,7 +118,7 @@ async function awaitIdle({ session, terminal }: Invocation, pod: AttachedPod): P
     return isRunning || terminated !== undefined || phase === 'Failed' || isStuck;
   };
   const wait = { ...pod, timeoutMs: pod.startMs, interrupted: terminal.interrupted };
-  await waitUntil((await session()).client, wait, isDecided, `pod/${pod.name} to run`);
+  await waitUntil(client, wait, isDecided, `pod/${pod.name} to run`);
   return isRunning;
 }
 
@@ -133,19 +137,17 @@ function argvOf(
 
 /** Undefined if the cluster does not tell the image's entrypoint. */
 async function fetchArgv(
-  { session }: Invocation,
-  { resource, namespace, name }: AttachedPod,
+  client: Client,
+  { namespace, name }: AttachedPod,
   container: Container,
 ): Promise<readonly string[] | undefined> {
   if ((container.command ?? []).length > 0) return argvOf(container, {});
-  const { client } = await session();
-  const pod = await client.json<Pod>({ path: pathOf(resource, namespace, name) });
+  const pod = await client.api.pods(namespace).get(name);
   const own = pod.status?.containerStatuses?.find((one) => one.name === container.name);
   // Pods that run as processes have no images.
   if (!own?.imageID) return argvOf(container, {});
-  const path = `/apis/skein.dev/v1/namespaces/${namespace}/podimages/${name}`;
   try {
-    const { status } = await client.json<{ readonly status: PodImageStatus }>({ path });
+    const { status } = await client.api.podImages(namespace).get(name);
     return status.includesCommand === true ? argvOf(container, status.config) : undefined;
   } catch (error) {
     if ([400, 403, 404].includes(asFailure(error).status?.code ?? 0)) return undefined;
@@ -154,24 +156,29 @@ async function fetchArgv(
 }
 
 async function execute(
-  { session, terminal }: Invocation,
-  { resource, namespace, name, container }: AttachedPod,
+  { client, terminal }: OperationContext,
+  { namespace, name, container }: AttachedPod,
   argv: readonly string[],
   { stdin, tty }: Wants,
 ): Promise<number> {
   if (argv.length === 0) throw refused('Specify a command: the image has none.');
-  const peer = (await session()).client.peer();
+  const peer = client.peer();
   const ended = new AbortController();
-  const attach = pathOf(resource, namespace, name, 'attach');
+  const attach = client.api.pods(namespace).path(name, { subresource: 'attach' });
   const unread = new PassThrough().resume();
   const streams = { input: new PassThrough(), out: unread, err: unread, interrupted: ended.signal };
   // Without the attachment the command still runs, and a pod that ends early fails the command.
   runExec(peer, pathTo(attach, [], { container, stdin: true, tty: false }), streams).catch(
     () => undefined,
   );
-  const checks = setInterval(() => streams.input.write('\n'), ORPHAN_CHECK_INTERVAL_MS);
+  void repeatUntilAborted(
+    client.clock,
+    ORPHAN_CHECK_INTERVAL_MS,
+    ended.signal,
+    () => void streams.input.write('\n'),
+  );
   try {
-    const path = pathOf(resource, namespace, name, 'exec');
+    const path = client.api.pods(namespace).path(name, { subresource: 'exec' });
     return await joinTerminal(peer, terminal, path, argv, { container, stdin, tty });
   } catch (error) {
     const { message } = asFailure(error);
@@ -179,16 +186,8 @@ async function execute(
     terminal.err(`skein: the command did not start: ${visible(message)}\n`);
     return START_ERROR;
   } finally {
-    clearInterval(checks);
     ended.abort();
   }
-}
-
-async function deletePod({ session }: Invocation, pod: AttachedPod): Promise<void> {
-  const path = pathOf(pod.resource, pod.namespace, pod.name);
-  await (await session()).client.json({ method: 'DELETE', path }).catch((error: unknown) => {
-    if (!isNotFound(error)) throw error;
-  });
 }
 
 const isRegularFile = (stream: object): boolean =>
@@ -199,10 +198,10 @@ const isRegularFile = (stream: object): boolean =>
  * can only be the container's first process. That is refused if a stream is redirected to or from a file.
  */
 export async function runPodCommand<Manifest extends object>(
-  invocation: Invocation,
+  context: OperationContext,
   request: PodCommand<Manifest>,
 ): Promise<number | undefined> {
-  const { terminal, session } = invocation;
+  const { client, terminal } = context;
   const { BUILT_IN_IMAGE } = await import('../../../actors/index.ts');
   const manifest: Pod = request.pod;
   const container = manifest.spec!.containers[0]!;
@@ -211,22 +210,22 @@ export async function runPodCommand<Manifest extends object>(
   for (const idle of idlePodsOf(manifest, BUILT_IN_IMAGE)) {
     await request.create(idle as Manifest);
     try {
-      if (await awaitIdle(invocation, pod)) {
-        const argv = await fetchArgv(invocation, pod, container);
+      if (await awaitIdle(context, pod)) {
+        const argv = await fetchArgv(client, pod, container);
         if (argv !== undefined && argv[0] !== S6_INIT)
-          return await execute(invocation, pod, argv, request);
+          return await execute(context, pod, argv, request);
         obstacle =
           argv === undefined
             ? "the cluster does not tell the image's entrypoint (see `skein upgrade`)"
             : `the entrypoint ${S6_INIT} needs PID 1`;
       }
     } finally {
-      await deletePod(invocation, pod).catch(() =>
-        terminal.err(`Warning: failed to delete the pod ${pod.name}.\n`),
-      );
+      await client.api
+        .pods(pod.namespace)
+        .deleteIfPresent(pod.name)
+        .catch(() => terminal.err(`Warning: failed to delete the pod ${pod.name}.\n`));
     }
     const wait = { ...pod, timeoutMs: REMOVAL_TIMEOUT_MS, interrupted: terminal.interrupted };
-    const { client } = await session();
     await waitUntil(client, wait, (found) => found === undefined, `pod/${pod.name} to be deleted`);
     if (obstacle !== undefined) break;
   }

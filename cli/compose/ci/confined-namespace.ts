@@ -1,22 +1,22 @@
 // Confines a namespace for a CI credential: enforces Pod Security, and checks that nothing in it has further rights.
 
-import type { Namespace } from 'kubernetes-types/core/v1.d.ts';
 import type { RoleBinding, Subject } from 'kubernetes-types/rbac/v1.d.ts';
 import { warningsOf, type Client } from '../../client/client.ts';
-import type { ApiList } from '../../client/watch.ts';
-import { isForbidden, isNotFound, refused } from '../../shell/failure.ts';
+import { isForbidden, refused } from '../../shell/failure.ts';
 
 const ENFORCE = 'pod-security.kubernetes.io/enforce';
-const NAMESPACES = '/api/v1/namespaces';
-const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 const ELSEWHERE = 'give the project a namespace of its own with -n';
 
+type Binding = Pick<RoleBinding, 'metadata' | 'subjects'>;
+
 /** Undefined if the user may not list them. */
-const listBindings = (client: Client, path: string): Promise<readonly RoleBinding[] | undefined> =>
-  client.json<ApiList<RoleBinding>>({ path: `${RBAC}/${path}` }).then(
-    ({ items }) => items,
-    (error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error as Error)),
-  );
+const listBindings = (bindings: {
+  readonly list: () => Promise<readonly Binding[]>;
+}): Promise<readonly Binding[] | undefined> =>
+  bindings.list().catch((error: unknown) => {
+    if (!isForbidden(error)) throw error;
+    return undefined;
+  });
 
 function isAccountOf(namespace: string, subject: Subject, home: string | undefined): boolean {
   const { kind, name } = subject;
@@ -30,9 +30,9 @@ function isAccountOf(namespace: string, subject: Subject, home: string | undefin
 /** Whoever may create pods gets the tokens of the namespace's ServiceAccounts, and keeps them after a revocation. */
 async function checkAccounts(client: Client, namespace: string): Promise<void> {
   const bindings = [
-    ...((await listBindings(client, 'clusterrolebindings')) ?? []),
-    ...((await listBindings(client, 'rolebindings')) ??
-      (await listBindings(client, `namespaces/${namespace}/rolebindings`)) ??
+    ...((await listBindings(client.api.clusterRoleBindings)) ?? []),
+    ...((await listBindings(client.api.roleBindings(''))) ??
+      (await listBindings(client.api.roleBindings(namespace))) ??
       []),
   ];
   const { metadata } =
@@ -51,19 +51,19 @@ async function checkAccounts(client: Client, namespace: string): Promise<void> {
 
 /** The credential could run commands in a privileged pod, and the pod could not be replaced under the new label. */
 async function enforceBaseline(client: Client, namespace: string): Promise<void> {
-  const path = `${NAMESPACES}/${namespace}`;
-  const patch = {
+  const body = { metadata: { labels: { [ENFORCE]: 'baseline' } } };
+  const trial = await client.answer({
     method: 'PATCH',
+    path: client.api.namespaces.path(namespace, { query: { dryRun: 'All' } }),
     contentType: 'application/merge-patch+json',
-    body: { metadata: { labels: { [ENFORCE]: 'baseline' } } },
-  };
-  const trial = await client.answer({ ...patch, path: `${path}?dryRun=All` });
+    body,
+  });
   trial.resume();
   const warnings = warningsOf(trial.headers['warning']);
   if (warnings.some((warning) => warning.includes('PodSecurity'))) {
     throw refused(`${warnings.join('\n  ')}\nChange or remove these pods, or ${ELSEWHERE}.`);
   }
-  await client.json({ ...patch, path });
+  await client.api.namespaces.patch(namespace, body);
 }
 
 /** Creates the namespace if it is missing. Returns the level that it enforces. A refusal changes nothing. */
@@ -71,9 +71,7 @@ export async function confineNamespace(client: Client, namespace: string): Promi
   if (namespace === 'default' || namespace.startsWith('kube-'))
     throw refused(`Namespace ${namespace} has objects of the cluster itself: ${ELSEWHERE}.`);
   await checkAccounts(client, namespace);
-  const found = await client
-    .json<Namespace>({ path: `${NAMESPACES}/${namespace}` })
-    .catch((error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error as Error)));
+  const found = await client.api.namespaces.find(namespace);
   const level = found?.metadata?.labels?.[ENFORCE];
   if (level === 'privileged') {
     throw refused(
@@ -82,8 +80,7 @@ export async function confineNamespace(client: Client, namespace: string): Promi
   }
   if (found === undefined) {
     const metadata = { name: namespace, labels: { [ENFORCE]: 'baseline' } };
-    const body = { apiVersion: 'v1', kind: 'Namespace', metadata };
-    await client.json({ method: 'POST', path: NAMESPACES, body });
+    await client.api.namespaces.create({ metadata });
   } else if (level === undefined) await enforceBaseline(client, namespace);
   return level ?? 'baseline';
 }

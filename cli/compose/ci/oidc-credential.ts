@@ -1,8 +1,6 @@
 // A CI credential without a secret: a RoleBinding that gives the role `edit` to one subject of an OIDC provider.
 
-import type { RoleBinding } from 'kubernetes-types/rbac/v1.d.ts';
 import type { Client } from '../../client/client.ts';
-import type { ApiList } from '../../client/watch.ts';
 import { peerServers } from '../../client/peer-servers.ts';
 import { knownZones, ownZoneOf } from '../../client/zones/zone-choice.ts';
 import type { FederationContexts } from '../../client/zones/zone-contexts.ts';
@@ -11,7 +9,6 @@ import { refused } from '../../shell/failure.ts';
 
 import { entryForJobs, type CiCredential, type CredentialId } from './ci-credential.ts';
 import { idTokenProgram } from './id-token.ts';
-import { withQuery } from '../../client/api/collection.ts';
 import { requireAccessApi } from '../../access/revocation.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
@@ -26,24 +23,22 @@ export interface OidcIdentity {
   readonly link: string;
 }
 
-/** With '', those of all namespaces. */
-const bindingsIn = (namespace: string): string =>
-  `/apis/${RBAC_GROUP}/v1${namespace && `/namespaces/${namespace}`}/rolebindings`;
-
 const bindingNameOf = (name: string): string => `skein-ci-${name}`;
 
+/** With '', those of all namespaces. */
 export async function listOidcCredentials(
   client: Client,
   namespace: string,
 ): Promise<readonly CiCredential[]> {
-  const path = withQuery(bindingsIn(namespace), { labelSelector: CREDENTIAL_LABEL });
-  const { items } = await client.json<ApiList<RoleBinding>>({ path });
-  return items.map(({ metadata, subjects }) => ({
-    namespace: metadata!.namespace!,
-    name: metadata!.labels![CREDENTIAL_LABEL]!,
+  const bindings = await client.api
+    .roleBindings(namespace)
+    .list({ query: { labelSelector: CREDENTIAL_LABEL } });
+  return bindings.map(({ metadata, subjects }) => ({
+    namespace: metadata.namespace,
+    name: metadata.labels?.[CREDENTIAL_LABEL] ?? '',
     type: 'oidc',
     user: subjects?.[0]?.name ?? '',
-    createdAt: metadata!.creationTimestamp,
+    createdAt: metadata.creationTimestamp,
   }));
 }
 
@@ -95,14 +90,11 @@ export async function createOidcCredential(
   const zones = await knownZones(client);
   const own = zones.length > 1 ? ownZoneOf(zones) : undefined;
   const users = own === undefined ? [user] : [user, `zone:${own.metadata.name}:${user}`];
-  const body: RoleBinding = {
-    apiVersion: `${RBAC_GROUP}/v1`,
-    kind: 'RoleBinding',
+  await client.api.roleBindings(namespace).create({
     metadata: { name: bindingNameOf(name), labels: { [CREDENTIAL_LABEL]: name } },
     roleRef: { apiGroup: RBAC_GROUP, kind: 'ClusterRole', name: 'edit' },
     subjects: users.map((one) => ({ apiGroup: RBAC_GROUP, kind: 'User', name: one })),
-  };
-  await client.json({ method: 'POST', path: bindingsIn(namespace), body });
+  });
   return { current: { ...entry, program: idTokenProgram(audience) }, contexts: [entry, ...others] };
 }
 
@@ -110,5 +102,5 @@ export async function revokeOidcCredential(
   client: Client,
   { namespace, name }: CredentialId,
 ): Promise<void> {
-  await client.json({ method: 'DELETE', path: `${bindingsIn(namespace)}/${bindingNameOf(name)}` });
+  await client.api.roleBindings(namespace).delete(bindingNameOf(name));
 }

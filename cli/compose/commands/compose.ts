@@ -1,29 +1,21 @@
-// `skein compose VERB`: the commands of `docker compose` for the project in this folder, as layers over Skein's own.
+// `skein compose ps`, `logs` and `config`: show the project in this folder.
 
-import {
-  selectionFlags,
-  unneeded,
-  inProject,
-  invocationOf,
-  podsOf,
-  podState,
-} from '../service-flags.ts';
-import { composeExecCommands } from './compose-exec.ts';
-import { composeLifecycleCommands } from './compose-lifecycle.ts';
-import { composeVersionCommands } from './compose-versions.ts';
+import { selectionFlags, unneeded, inProject } from '../service-flags.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { serviceNameOf } from '../deploy/plan.ts';
-import { projectFlags, projectOf } from '../project-flags.ts';
+import { projectOf } from '../project-flags.ts';
 import { objectName, PROJECT_LABEL, SERVICE_LABEL } from '../translate/names.ts';
 import { formatValue } from '../../output/object-output.ts';
 import { formatTable, visible } from '../../output/table.ts';
 import type { Command } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { deployCommand, undeployCommand } from './deploy.ts';
-import { logsCommand, printFound } from '../../workloads/commands/logs.ts';
+import { podsOf, podState } from '../service-pods.ts';
+import { printFound } from '../../workloads/logs/print-logs.ts';
+import type { LogOptions } from '../../workloads/logs/requested-logs.ts';
+import { followLogs } from '../../workloads/logs/follow-logs.ts';
 
-const ps: Command = {
+export const composePsCommand: Command = {
   name: 'compose ps',
   summary: 'List the pods of the project, by service',
   usage: '[SERVICE…]',
@@ -42,7 +34,7 @@ const ps: Command = {
       ...invocation.keys,
       ...deployed.map(serviceNameOf).filter((name) => !known.includes(name)),
     ];
-    const pods = await Promise.all(keys.map((key) => podsOf(invocation, key)));
+    const pods = await Promise.all(keys.map((key) => podsOf(objects, key)));
     if (args.isSet('quiet') === true)
       return terminal.out(
         pods
@@ -54,7 +46,7 @@ const ps: Command = {
       key,
       podState(pod),
       String(pod.status?.containerStatuses?.[0]?.restartCount ?? 0),
-      agoText(pod.metadata!.creationTimestamp, Date.now()),
+      agoText(pod.metadata!.creationTimestamp, objects.client.clock.wallMs()),
       pod.spec!.nodeName ?? '',
       pod.metadata!.name!,
       pod.spec!.containers[0]!.image!.replace(/(@sha256:.{12}).*/, '$1'),
@@ -70,7 +62,7 @@ const ps: Command = {
   }),
 };
 
-const logs: Command = {
+export const composeLogsCommand: Command = {
   name: 'compose logs',
   summary: 'Print the logs of all replicas of the services',
   usage: '[SERVICE…]',
@@ -81,7 +73,7 @@ const logs: Command = {
       repeatable: true,
       help: 'a Compose file; `-f FILE` works before `logs`',
     },
-    follow: logsCommand.flags['follow']!,
+    follow: { short: 'f', help: 'follow the log' },
     tail: { value: 'N', help: 'only the last N lines in total, or of each pod with -f' },
     since: { value: 'TIME', help: 'only lines newer than TIME: 30s, 5m, 2h' },
     timestamps: { short: 't', help: 'with the time of each line' },
@@ -90,21 +82,23 @@ const logs: Command = {
   endsWhenUnread: true,
   examples: ['skein compose logs -f', 'skein compose logs --tail 100 web'],
   run: inProject(async (invocation) => {
-    const { args, project, keys } = invocation;
-    const own = invocationOf(invocation, logsCommand, [
-      `--selector=${PROJECT_LABEL}=${objectName(project.model.name)},${SERVICE_LABEL} in (${keys.map(objectName).join()})`,
-      ...['follow', 'timestamps'].flatMap((flag) => (args.isSet(flag) === true ? `--${flag}` : [])),
-      ...['tail', 'since'].flatMap((flag) =>
-        [undefined, 'all'].includes(args.text(flag)) ? [] : `--${flag}=${args.text(flag)}`,
-      ),
-    ]);
-    if (args.isSet('follow') === true) return logsCommand.run(own);
+    const { args, terminal, project, keys } = invocation;
+    const since = args.text('since');
+    const isWholeLog = ['all', '-1'].includes(args.text('tail') ?? 'all');
+    const options: LogOptions = {
+      selector: `${PROJECT_LABEL}=${objectName(project.model.name)},${SERVICE_LABEL} in (${keys.map(objectName).join()})`,
+      timestamps: args.isSet('timestamps'),
+      tailLines: isWholeLog ? undefined : args.count('tail'),
+      since: since === 'all' ? undefined : since,
+    };
+    const session = await invocation.session();
+    if (args.isSet('follow') === true) return followLogs(session, terminal, options);
     // The search merges the lines of all pods by time, and names the pod of each.
-    return void (await printFound(own, await own.session()));
+    await printFound(session, terminal, options);
   }),
 };
 
-const config: Command = {
+export const composeConfigCommand: Command = {
   name: 'compose config',
   summary: 'Print the project after merging and interpolation',
   usage: '[SERVICE…]',
@@ -119,7 +113,7 @@ const config: Command = {
     const { args, terminal } = invocation;
     const format = args.text('format') ?? 'yaml';
     if (format !== 'yaml' && format !== 'json')
-      throw wrongUsage(`--format ${format} is not yaml or json.`, config.name);
+      throw wrongUsage(`--format ${format} is not yaml or json.`, composeConfigCommand.name);
     const { model, warnings } = projectOf(invocation);
     for (const warning of warnings) terminal.err(`Warning: ${visible(warning)}\n`);
     if (args.isSet('quiet') === true) return;
@@ -127,44 +121,3 @@ const config: Command = {
     terminal.out(args.isSet('services') === true ? names.join('') : formatValue(model, format));
   },
 };
-
-const up: Command = {
-  ...deployCommand,
-  name: 'compose up',
-  summary: 'Like `skein deploy`, but a published image is preferred to its `build`',
-  flags: {
-    ...deployCommand.flags,
-    detach: unneeded('d'),
-    build: { help: 'build a service with both `image` and `build`, in place of pulling it' },
-    wait: unneeded(),
-  },
-  examples: ['skein compose up -d'],
-};
-
-const down: Command = {
-  ...undeployCommand,
-  name: 'compose down',
-  summary: 'The same as `skein undeploy`',
-  flags: {
-    ...projectFlags,
-    volumes: { ...undeployCommand.flags['delete-volumes']!, short: 'v' },
-    'remove-orphans': unneeded(),
-  },
-  examples: ['skein compose down'],
-  run: ({ args, ...invocation }) =>
-    undeployCommand.run({
-      ...invocation,
-      args: { ...args, isSet: (flag) => args.isSet(flag === 'delete-volumes' ? 'volumes' : flag) },
-    }),
-};
-
-export const composeCommands: readonly Command[] = [
-  up,
-  down,
-  ps,
-  logs,
-  ...composeExecCommands,
-  ...composeLifecycleCommands,
-  ...composeVersionCommands,
-  config,
-];

@@ -1,15 +1,16 @@
 // What a deployment checks before its first change: that it replaces no other application, and that its hosts are free.
 
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
-import type { ApiList } from '../../client/watch.ts';
 import { visible } from '../../output/table.ts';
 import { confirm } from '../../shell/confirmation.ts';
 import { isForbidden, refused } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { Application } from '../translate/context.ts';
 import { objectName, PROJECT_LABEL } from '../translate/names.ts';
-import { addedServices, removedServices, type Plan } from './plan.ts';
+import { addedServices, removedServices, type Plan, serviceNameOf } from './plan.ts';
 import type { ProjectObjects } from './project-objects.ts';
+import type { ComposeProject } from '../project.ts';
+import type { ProjectLock } from './project-lock.ts';
 
 export interface Folders {
   /** The project directory of the last deployment, if it is known. */
@@ -43,12 +44,18 @@ export async function confirmRemoval(
 }
 
 /** Before a whole project is stopped: two applications may have the same project name, such as `docker`. */
-export async function confirmFolder(
-  project: string,
-  { origin, directory }: Folders,
-  others: readonly string[],
+export async function confirmProject(
+  { objects, origin }: ProjectLock,
   terminal: Terminal,
+  { model, inactiveServices, directory }: ComposeProject,
 ): Promise<void> {
+  const { project } = objects;
+  const own = [...Object.keys(model.services), ...inactiveServices].map(objectName);
+  const running = (await objects.list('Deployment')).map(serviceNameOf);
+  // Files that only lack a service may be a later version of the same project.
+  const others = own.every((name) => running.includes(name))
+    ? []
+    : running.filter((name) => !own.includes(name));
   if (origin === undefined || origin === directory || others.length === 0) return;
   const facts = `Project ${project} was deployed from ${visible(origin)}, and has services that these files lack: ${others.join(', ')}.`;
   if (terminal.isInteractive) return confirm(terminal, `${facts} Type yes to continue: `);
@@ -61,27 +68,30 @@ const pathsOf = ({ spec }: Ingress): readonly string[] =>
   );
 
 /** The first Ingress of a host and path keeps it. For a user who may not list all Ingresses, the summary finds out. */
-export async function checkHosts({ client }: ProjectObjects, app: Application): Promise<void> {
+export async function checkHosts({ api }: ProjectObjects, app: Application): Promise<void> {
   const wanted = app.services.flatMap(({ key, routes }) =>
     routes.flatMap((route) =>
       route.kind === 'Ingress' ? pathsOf(route as Ingress).map((path) => ({ key, path })) : [],
     ),
   );
   if (wanted.length === 0) return;
-  const { items } = await client
-    .json<ApiList<Ingress>>({ path: '/apis/networking.k8s.io/v1/ingresses' })
-    .catch((error: unknown) =>
-      isForbidden(error) ? { items: [] } : Promise.reject(error as Error),
-    );
+  const ingresses = await api
+    .ingresses('')
+    .list()
+    .catch((error: unknown) => {
+      if (!isForbidden(error)) throw error;
+      return [];
+    });
   const isOwn = ({ metadata }: Ingress): boolean =>
     metadata?.namespace === app.namespace &&
     metadata.labels?.[PROJECT_LABEL] === objectName(app.project);
-  const served = items.filter(({ spec }) => (spec?.ingressClassName ?? 'skein') === 'skein');
+  const served = ingresses.filter(({ spec }) => (spec?.ingressClassName ?? 'skein') === 'skein');
   for (const { key, path } of wanted) {
     const users = served.filter((ingress) => pathsOf(ingress).includes(path));
     // If this project names the path already, only the proxy knows who was first.
-    if (users.length === 0 || users.some(isOwn)) continue;
-    const { namespace, name } = users[0]!.metadata!;
+    const [first] = users;
+    if (first === undefined || users.some(isOwn)) continue;
+    const { namespace, name } = first.metadata;
     throw refused(
       `${key} cannot have ${path}: the Ingress ${namespace}/${name} serves it. Nothing was changed. Give ${key} another x-skein.host, or remove that Ingress.`,
     );

@@ -3,7 +3,7 @@
 //   plan --> check --> pull --> roll out --> record the version --> remove what is obsolete --> URLs
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { asFailure, isForbidden } from '../../shell/failure.ts';
+import { asFailure, isForbidden, alreadyExists } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { Application } from '../translate/context.ts';
 import { checkHosts } from './checks.ts';
@@ -15,6 +15,7 @@ import { removeObsolete } from './removal.ts';
 import { rerunServices } from './reruns.ts';
 import { rollOut, type Rollout } from './rollout.ts';
 import { recordVersion } from './versions.ts';
+import { manifestsOf } from '../translate/translate.ts';
 
 /** A user whose role is bound in the namespace may not read the Namespace itself. */
 export const hasNamespace = (objects: ProjectObjects): Promise<boolean> =>
@@ -22,6 +23,13 @@ export const hasNamespace = (objects: ProjectObjects): Promise<boolean> =>
     (found) => found !== undefined,
     (error: unknown) => (isForbidden(error) ? true : Promise.reject(error as Error)),
   );
+
+export async function ensureNamespace(objects: ProjectObjects, app: Application): Promise<void> {
+  if (await hasNamespace(objects)) return;
+  await objects.create(manifestsOf(app)[0]!).catch((error: unknown) => {
+    if (!alreadyExists(error)) throw error;
+  });
+}
 
 export interface PlanRequest {
   readonly deletesVolumes: boolean;

@@ -1,7 +1,6 @@
 // Runs the short-lived pods that prepare a deployment: they pull an image, or create and fill volumes.
 
 import { randomBytes } from 'node:crypto';
-import { setTimeout as delay } from 'node:timers/promises';
 import type {
   Container,
   ContainerStateTerminated,
@@ -13,8 +12,10 @@ import type { AppService, KubeObject } from '../translate/context.ts';
 import { compact } from '../translate/names.ts';
 import { templateOf } from '../translate/workload.ts';
 import type { ProjectObjects } from './project-objects.ts';
+import { waitFor } from '../../client/waiting.ts';
 
-const POLL_INTERVAL_MS = 250;
+/** A pod whose image is on its machine ends almost at once, so the first polls are quick. */
+const FIRST_POLLS = { intervalMs: 25, timeoutMs: 150 };
 /** A pod that fits nowhere may be waiting for its volumes, or for a machine that restarts. */
 const UNSCHEDULABLE_TIMEOUT_MS = 10_000;
 
@@ -86,19 +87,23 @@ export async function runHelperPod(
   signal: AbortSignal,
   read?: (ended: Pod) => Promise<void> | void,
 ): Promise<HelperOutcome> {
-  const startMs = performance.now();
+  const { client } = objects;
+  const startMs = client.clock.monotonicMs();
+  const check = async (): Promise<{
+    readonly found?: Pod;
+    readonly outcome: HelperOutcome | undefined;
+  }> => {
+    const found = await objects.get<Pod>('Pod', pod.metadata.name);
+    if (found === undefined) return { outcome: { type: 'failed', message: 'its pod was deleted' } };
+    return { found, outcome: helperOutcomeOf(found, client.clock.monotonicMs() - startMs) };
+  };
+  const until = ({ outcome }: { readonly outcome: unknown }): boolean => outcome !== undefined;
   await objects.create(await inZoneOfMachine(objects, pod));
   try {
-    for (;;) {
-      const found = await objects.get<Pod>('Pod', pod.metadata.name);
-      if (found === undefined) return { type: 'failed', message: 'its pod was deleted' };
-      const outcome = helperOutcomeOf(found, performance.now() - startMs);
-      if (outcome !== undefined) {
-        await read?.(found);
-        return outcome;
-      }
-      await delay(Math.min(POLL_INTERVAL_MS, performance.now() - startMs), undefined, { signal });
-    }
+    const initial = await waitFor(client, signal, check, { until, ...FIRST_POLLS });
+    const { found, outcome } = await waitFor(client, signal, check, { until, initial });
+    if (found !== undefined) await read?.(found);
+    return outcome as HelperOutcome;
   } finally {
     await objects.remove(pod);
   }

@@ -30,16 +30,14 @@ export async function checkHostPaths(
 
 /** A user who may not read Nodes learns of a mistyped name from the rollout. */
 export async function checkMachine(
-  { client }: ProjectObjects,
+  { api }: ProjectObjects,
   { key, machine }: AppService,
 ): Promise<void> {
   if (machine === undefined) return;
-  const nodes = await client
-    .json<{ readonly items: readonly { readonly metadata: { readonly name: string } }[] }>({
-      path: '/api/v1/nodes',
-    })
+  const nodes = await api.nodes
+    .list()
     .catch((error: unknown) => (isForbidden(error) ? undefined : Promise.reject(error as Error)));
-  const names = nodes?.items.map(({ metadata }) => metadata.name);
+  const names = nodes?.map(({ metadata }) => metadata.name);
   if (names?.includes(machine) === false)
     throw refused(
       `${key} has x-skein.machine ${JSON.stringify(machine)}, but the machines are ${names.slice(0, 20).join(', ')}.`,

@@ -3,7 +3,7 @@
 // A machine pulls the image as it would for the service, so mirrors, pull secrets and loaded images all apply.
 
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import { BUILT_IN_IMAGE, parseImageReference, type PodImageStatus } from '../../../actors/index.ts';
+import { BUILT_IN_IMAGE, parseImageReference } from '../../../actors/index.ts';
 import { asFailure, refused } from '../../shell/failure.ts';
 import type { AppService } from '../translate/context.ts';
 import { declaredBy, type ServiceImage } from '../translate/service-image.ts';
@@ -38,9 +38,8 @@ export async function inspectPod(
   const imageId = imageIdOf(pod);
   // Pods that run as processes have no images.
   if (imageId === '') return { type: 'resolved', image: { name: source } };
-  const path = `/apis/skein.dev/v1/namespaces/${objects.namespace}/podimages/${pod.metadata!.name}`;
   try {
-    const { status } = await objects.send<{ readonly status: PodImageStatus }>({ path });
+    const { status } = await objects.api.podImages(objects.namespace).get(pod.metadata!.name!);
     const { isLoaded, config, architectures } = status;
     const identity = isLoaded
       ? { name: source, loadedDigest: imageId.replace(/.*@/, '') }

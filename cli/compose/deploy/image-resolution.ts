@@ -160,7 +160,7 @@ async function wantedImages(
     }));
     const known = record.get(source);
     const isDue = definitions.some((one) =>
-      isPullDue(one, known ?? { name: source, resolvedAtMs: 0 }, Date.now()),
+      isPullDue(one, known ?? { name: source, resolvedAtMs: 0 }, objects.client.clock.wallMs()),
     );
     return { source, service: users[0]!, definitions, known, isDue, pods };
   });
@@ -213,7 +213,7 @@ export async function resolveImages(
       resolved.set(source, {
         ...(isSame && known),
         ...forCluster(found.image, architectures),
-        resolvedAtMs: Date.now(),
+        resolvedAtMs: objects.client.clock.wallMs(),
       });
     } else if (found?.type === 'unknown' && known !== undefined && wanted.isDue) {
       failures.push(`${service.key} failed: its image ${source} cannot be pulled: ${found.why}`);

@@ -2,19 +2,15 @@
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
-import type { ApiList } from '../../client/watch.ts';
 import { isForbidden, isNotFound, refused } from '../../shell/failure.ts';
 import type { Application, KubeObject } from '../translate/context.ts';
 import { objectName, PROJECT_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import type { Plan } from './plan.ts';
 import type { ProjectObjects } from './project-objects.ts';
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
 const PROXY_PORTS = ['80/TCP', '443/TCP'];
-
-interface Network {
-  readonly spec: { readonly loadBalancers: string; readonly pool: readonly string[] };
-}
 
 /** A Service or an Ingress. */
 type Route = Pick<KubeObject, 'kind' | 'metadata' | 'spec'>;
@@ -74,17 +70,15 @@ export function portConflict(
 
 /** For a user who may not see the whole cluster, the summary finds out. */
 export async function checkPorts(
-  { send }: ProjectObjects,
+  { api }: ProjectObjects,
   app: Application,
   plan: Plan,
 ): Promise<void> {
   if (app.services.every(({ routes }) => routes.flatMap(portsOf).length === 0)) return;
-  const list = async (kind: string, path: string): Promise<readonly Route[]> =>
-    (await send<ApiList<Route>>({ path })).items.map((item) => ({ ...item, kind }));
   const found = await Promise.all([
-    send<Network>({ path: '/apis/skein.dev/v1/networks/zone' }),
-    list('Service', '/api/v1/services'),
-    list('Ingress', '/apis/networking.k8s.io/v1/ingresses'),
+    api.networks.get(ZONE_SETTINGS),
+    api.services('').list(),
+    api.ingresses('').list(),
   ]).catch((error: unknown) =>
     isForbidden(error) || isNotFound(error) ? undefined : Promise.reject(error as Error),
   );
@@ -92,6 +86,9 @@ export async function checkPorts(
   const [{ spec }, services, ingresses] = found;
   // Each Service then has an address of its own.
   if (spec.pool.length > 0 || spec.loadBalancers === 'others') return;
-  const conflict = portConflict(app, plan, [...services, ...ingresses]);
+  const conflict = portConflict(app, plan, [
+    ...services.map((service) => ({ ...service, kind: 'Service' }) as Route),
+    ...ingresses.map((ingress) => ({ ...ingress, kind: 'Ingress' }) as Route),
+  ]);
   if (conflict !== undefined) throw refused(conflict);
 }

@@ -67,11 +67,8 @@ export const pulledServices = (project: ComposeProject): readonly string[] =>
     makerOf(project, key) === undefined && (deploy?.replicas ?? scale) !== 0 ? key : [],
   );
 
-export const recordedNameOf = (
-  { model }: ComposeProject,
-  key: string,
-  { name }: ServiceImage,
-): string => (isBuiltImage(name) ? name : model.services[key]!.image!);
+const recordedNameOf = ({ model }: ComposeProject, key: string, { name }: ServiceImage): string =>
+  isBuiltImage(name) ? name : model.services[key]!.image!;
 
 async function withLogins(objects: ProjectObjects, images: ServiceImages): Promise<ServiceImages> {
   const logins = await storedLogins(objects);
@@ -147,7 +144,7 @@ async function build(
   const built = await buildImages(objects, project, { builder, terminal, architectures });
   const record = await readKnownImages(objects);
   const entryOf = (image: ServiceImage): KnownImage =>
-    record.get(image.name) ?? { ...image, resolvedAtMs: Date.now() };
+    record.get(image.name) ?? { ...image, resolvedAtMs: objects.client.clock.wallMs() };
   await rememberImages(
     objects,
     new Map([...built.values()].map((image) => [image.name, entryOf(image)])),

@@ -5,13 +5,14 @@
 
 import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Lease } from 'kubernetes-types/coordination/v1.d.ts';
 import { visible } from '../../output/table.ts';
 import { asFailure, isForbidden, refused } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { objectName, selectorOf } from '../translate/names.ts';
 import type { ProjectObjects } from './project-objects.ts';
+import { repeatUntilAborted } from '../../client/command-ports.ts';
+import { waitFor } from '../../client/waiting.ts';
 
 const ORIGIN = 'skein.dev/compose-origin';
 const DURATION_SECONDS = 20;
@@ -39,29 +40,30 @@ async function acquire(
   objects: ProjectObjects,
   holder: string,
   terminal: Terminal,
-): Promise<Lease> {
-  const { project } = objects;
+): Promise<Lease | undefined> {
+  const { project, client } = objects;
+  const { interrupted } = terminal;
   const name = leaseName(project);
   const spec = { holderIdentity: holder, leaseDurationSeconds: DURATION_SECONDS };
   let seen: { readonly version: string | undefined; readonly sinceMs: number } | undefined;
   // A Lease that has lost its label is in no list.
   let isKnown = false;
-  while (!terminal.interrupted.aborted) {
+  /** Undefined while another deployment has the lock. */
+  const tryToAcquire = async (): Promise<Lease | undefined> => {
+    interrupted.throwIfAborted();
     // A list leaves an unreachable zone out, whereas a get fails because that zone may have the Lease.
     const exists =
       isKnown || (await objects.list('Lease')).some(({ metadata }) => metadata.name === name);
     const lease = exists ? await objects.get<Lease>('Lease', name) : undefined;
     const { holderIdentity: other = '' } = lease?.spec ?? {};
-    if (other === holder) return lease!;
+    if (other === holder) return lease;
     const version = lease?.metadata?.resourceVersion;
-    if (other !== '' && seen?.version !== version) {
+    if (other !== '') {
+      const nowMs = client.clock.monotonicMs();
       if (seen === undefined)
         terminal.err(`Waiting for another deployment of ${project}, from ${visible(other)}.\n`);
-      seen = { version, sinceMs: performance.now() };
-    }
-    if (other !== '' && performance.now() - seen!.sinceMs < DURATION_SECONDS * 1_000) {
-      await delay(POLL_INTERVAL_MS);
-      continue;
+      if (seen === undefined || seen.version !== version) seen = { version, sinceMs: nowMs };
+      if (nowMs - seen.sinceMs < DURATION_SECONDS * 1_000) return undefined;
     }
     const metadata = { name, labels: selectorOf(project), ...lease?.metadata };
     const taken = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata, spec };
@@ -71,17 +73,30 @@ async function acquire(
         isKnown = true;
       },
     );
+    return tryToAcquire();
+  };
+  try {
+    const until = (lease: Lease | undefined): boolean => lease !== undefined;
+    return await waitFor(client, interrupted, tryToAcquire, {
+      until,
+      intervalMs: POLL_INTERVAL_MS,
+    });
+  } catch (error) {
+    if (error !== interrupted.reason) throw error;
   }
   throw refused('Interrupted. Nothing was changed.');
 }
 
 /** Runs `work` while it holds the project's lock. A user who may not write Leases works without the lock. */
-export async function withProjectLock(
+export async function withProjectLock<Result>(
   objects: ProjectObjects,
   terminal: Terminal,
-  work: (lock: ProjectLock) => Promise<void>,
-): Promise<void> {
-  const { project } = objects;
+  work: (lock: ProjectLock) => Promise<Result>,
+): Promise<Result> {
+  const {
+    project,
+    client: { clock },
+  } = objects;
   const holder = `${hostname()}-${randomBytes(3).toString('hex')}`;
   const lease = await acquire(objects, holder, terminal).catch((error: unknown) => {
     if (!isForbidden(error)) throw error;
@@ -89,12 +104,12 @@ export async function withProjectLock(
   if (lease === undefined) return work({ objects, origin: undefined, setOrigin: () => undefined });
   const before = lease.metadata?.annotations?.[ORIGIN];
   let origin = before;
-  let renewedAtMs = performance.now();
+  let renewedAtMs = clock.monotonicMs();
   let isLost = false;
 
   /** Does nothing once another deployment has taken the lock. After a failure, the lock expires by itself. */
   const write = async (spec: Lease['spec']): Promise<void> => {
-    const startMs = performance.now();
+    const startMs = clock.monotonicMs();
     const current = await objects.get('Lease', leaseName(project));
     isLost ||= current?.spec?.['holderIdentity'] !== holder;
     if (current === undefined || isLost) return;
@@ -115,8 +130,11 @@ export async function withProjectLock(
   const enqueue = (spec: Lease['spec']): Promise<void> =>
     (writing = writing.then(() => write(spec)).catch(() => undefined));
   const renew = (): Promise<void> =>
-    enqueue({ ...lease.spec, renewTime: new Date().toISOString().replace('Z', '000Z') });
-  const isFresh = (): boolean => !isLost && performance.now() - renewedAtMs < FRESH_MS;
+    enqueue({
+      ...lease.spec,
+      renewTime: new Date(clock.wallMs()).toISOString().replace('Z', '000Z'),
+    });
+  const isFresh = (): boolean => !isLost && clock.monotonicMs() - renewedAtMs < FRESH_MS;
   /** After an outage or a suspended laptop, the lock may have expired. */
   const whileHeld =
     <Args extends unknown[], T>(request: (...args: Args) => Promise<T>) =>
@@ -138,9 +156,10 @@ export async function withProjectLock(
     patch: whileHeld(patch),
     remove: whileHeld(remove),
   };
-  const renewals = setInterval(() => void renew(), RENEW_INTERVAL_MS);
+  const released = new AbortController();
+  void repeatUntilAborted(clock, RENEW_INTERVAL_MS, released.signal, () => void renew());
   try {
-    await work({
+    return await work({
       objects: { ...objects, ...writes },
       origin: before,
       setOrigin: (directory) => {
@@ -148,7 +167,7 @@ export async function withProjectLock(
       },
     });
   } finally {
-    clearInterval(renewals);
+    released.abort();
     await enqueue(undefined);
   }
 }

@@ -12,6 +12,8 @@ import type { KubeObject } from '../translate/context.ts';
 import { RECORD_LABEL, selectorOf } from '../translate/names.ts';
 import { throughOutage } from '../../client/waiting.ts';
 import { withQuery } from '../../client/api/collection.ts';
+import { type Api, createApi } from '../../client/api/api.ts';
+import type { Terminal } from '../../shell/terminal.ts';
 
 /** The kinds that the translation produces, in the order in which they are removed. */
 const OWNED_KINDS = [
@@ -31,7 +33,8 @@ export interface ProjectObjects {
   readonly client: Client;
   readonly project: string;
   readonly namespace: string;
-  readonly send: <T>(request: Request) => Promise<T>;
+  /** For objects outside the project. Its requests are repeated, so it is only for reading. */
+  readonly api: Api;
   /** The objects of this kind that have the project's label, and these labels too. */
   readonly list: <T = KubeObject>(
     kind: string,
@@ -48,6 +51,12 @@ export interface ProjectObjects {
   /** Applies a JSON merge patch. */
   readonly patch: (object: KubeObject, body: object) => Promise<void>;
   readonly remove: (object: Pick<KubeObject, 'kind' | 'metadata'>) => Promise<void>;
+}
+
+/** What an operation on a project works with. */
+export interface ProjectContext {
+  readonly objects: ProjectObjects;
+  readonly terminal: Terminal;
 }
 
 /** The manifest that was applied last, if the object has a record of it. */
@@ -84,7 +93,7 @@ export async function openProject(
     client,
     project,
     namespace,
-    send,
+    api: createApi(send),
     list,
     owned: async () =>
       (await Promise.all(OWNED_KINDS.map((kind) => list<KubeObject>(kind))))

@@ -1,51 +1,43 @@
 // Removes the objects and images that a Compose project no longer needs.
 
-import { setTimeout as delay } from 'node:timers/promises';
-import type { ApiList } from '../../client/watch.ts';
 import { isForbidden } from '../../shell/failure.ts';
-import type { Terminal } from '../../shell/terminal.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { objectName, PROJECT_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import { unloadUnusedImages } from './images.ts';
 import { isUpload, serviceNameOf } from './plan.ts';
-import type { ProjectObjects } from './project-objects.ts';
+import type { ProjectObjects, ProjectContext } from './project-objects.ts';
 import { readVersions } from './versions.ts';
+import { waitOptionally } from './optional-wait.ts';
 
 /** The kinds with pod templates, including the earlier revisions that `skein rollout undo` returns to. */
 const TEMPLATE_KINDS = ['Deployment', 'ReplicaSet', 'DaemonSet', 'ControllerRevision', 'Job'];
 
-const WORKLOAD_PATHS = [
-  ['apps', 'deployments'],
-  ['apps', 'statefulsets'],
-  ['apps', 'daemonsets'],
-  ['batch', 'jobs'],
-  ['batch', 'cronjobs'],
-] as const;
-
-const POLL_INTERVAL_MS = 250;
 const STOP_TIMEOUT_MS = 60_000;
 
 /** A deleted claim lasts until its pods have ended, and can be neither restored nor deployed again before that. */
-export async function awaitStoppedPods(objects: ProjectObjects, terminal: Terminal): Promise<void> {
-  const endMs = performance.now() + STOP_TIMEOUT_MS;
-  while ((await objects.list('Pod')).length > 0) {
-    if (performance.now() > endMs || terminal.interrupted.aborted)
-      return terminal.err(
-        `The volumes go once \`skein get pods -n ${objects.namespace}\` no longer lists their pods.\n`,
-      );
-    await delay(POLL_INTERVAL_MS);
-  }
+export async function awaitStoppedPods(context: ProjectContext): Promise<void> {
+  const { objects, terminal } = context;
+  const pods = await waitOptionally(context, () => objects.list('Pod'), {
+    until: ({ length }) => length === 0,
+    timeoutMs: STOP_TIMEOUT_MS,
+  });
+  if (pods.length > 0)
+    terminal.err(
+      `The volumes go once \`skein get pods -n ${objects.namespace}\` no longer lists their pods.\n`,
+    );
 }
 
 /** The namespace's workloads that are not of the project, such as a CronJob that runs one of its built images. */
 async function foreignWorkloads(objects: ProjectObjects): Promise<readonly unknown[]> {
-  const lists = WORKLOAD_PATHS.map(async ([group, plural]) => {
-    const path = `/apis/${group}/v1/namespaces/${objects.namespace}/${plural}`;
-    const { items } = await objects.send<ApiList<KubeObject>>({ path }).catch((error: unknown) => {
-      if (isForbidden(error)) return { items: [] };
-      throw error;
-    });
+  const { deployments, statefulSets, daemonSets, jobs, cronJobs } = objects.api;
+  const lists = [deployments, statefulSets, daemonSets, jobs, cronJobs].map(async (collection) => {
+    const items = await collection(objects.namespace)
+      .list()
+      .catch((error: unknown) => {
+        if (isForbidden(error)) return [];
+        throw error;
+      });
     return items.filter(
       ({ metadata }) => metadata.labels?.[PROJECT_LABEL] !== objectName(objects.project),
     );

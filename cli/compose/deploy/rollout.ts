@@ -1,12 +1,10 @@
 // Rolls out the services of a Compose project in the order of `depends_on`, and rolls them back if one fails.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { abortWithin } from '../../../runtime/index.ts';
 import { listFindings } from '../../client/findings.ts';
 import { findingText } from '../../output/finding-text.ts';
-import { asFailure, EXIT, refused } from '../../shell/failure.ts';
-import type { Terminal } from '../../shell/terminal.ts';
+import { refused } from '../../shell/failure.ts';
 import type { Application, AppService, KubeObject } from '../translate/context.ts';
 import { REVISION_LABEL, SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
@@ -23,7 +21,7 @@ import {
   progressOf,
 } from './progress.ts';
 import type { Progress } from './progress.ts';
-import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
+import { lastAppliedOf, type ProjectContext } from './project-objects.ts';
 import { isStopped, startService } from './stopping.ts';
 import { prepareVolumes } from './volume-content.ts';
 import {
@@ -33,17 +31,16 @@ import {
   predecessorsOf,
   runsAlone,
 } from './volume-handover.ts';
+import { cleanUp, waitFor } from '../../client/waiting.ts';
+import { waitOptionally } from './optional-wait.ts';
 
-const POLL_INTERVAL_MS = 250;
 const ROLLBACK_TIMEOUT_MS = 60_000;
 
-export interface Rollout {
-  readonly objects: ProjectObjects;
+export interface Rollout extends ProjectContext {
   readonly app: Application;
   readonly plan: Plan;
   /** The names of the services that run again although they are unchanged. */
   readonly reruns: ReadonlySet<string>;
-  readonly terminal: Terminal;
   readonly timeoutMs: number;
 }
 
@@ -83,7 +80,9 @@ async function start(rollout: Rollout, service: AppService, signal: AbortSignal)
   if (isNewJob) return void (await objects.apply(service.workload));
   await applyChanged(rollout, [service.workload]);
   if (isRerun) {
-    const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
+    const annotations = {
+      'kubectl.kubernetes.io/restartedAt': new Date(objects.client.clock.wallMs()).toISOString(),
+    };
     await objects.patch(before, { spec: { template: { metadata: { annotations } } } });
   }
   if (isStopped(before)) await startService(objects, before!, service.workload.spec?.['replicas']);
@@ -96,7 +95,7 @@ async function observe(rollout: Rollout, service: AppService, tracked: Tracked):
     newPodsOf(rollout, service),
   ]);
   const own = tracked.get(name)!;
-  const nowMs = performance.now();
+  const nowMs = rollout.objects.client.clock.monotonicMs();
   if (workload === undefined || revisionOf(workload) !== revisionOf(wanted)) {
     // In a spread namespace, this zone may not have mirrored the write yet.
     if (own.milestone === '') return;
@@ -129,37 +128,51 @@ interface Failure {
   readonly reason: string;
 }
 
+type RolloutState =
+  | { readonly type: 'waiting' | 'ready' }
+  | { readonly type: 'failed'; readonly failure: Failure }
+  /** A start is not repeated after an outage, because a Job could run twice. */
+  | { readonly type: 'start-error'; readonly error: unknown };
+
 /** Starts each service once its dependencies allow it. Returns when all are ready, or at the first failure. */
 async function runServices(
   rollout: Rollout,
   tracked: Tracked,
   signal: AbortSignal,
 ): Promise<Failure | undefined> {
-  const { app, terminal, timeoutMs } = rollout;
+  const { objects, app, terminal, timeoutMs } = rollout;
   let waiting = app.services;
-  try {
-    for (;;) {
-      for (const service of waiting) {
-        if (!tracked.has(service.name)) {
-          if (!mayStart(service, tracked)) continue;
-          tracked.set(service.name, { progress: { state: 'pending' }, milestone: '', sinceMs: 0 });
+  const advance = async (): Promise<RolloutState> => {
+    for (const service of waiting) {
+      if (!tracked.has(service.name)) {
+        if (!mayStart(service, tracked)) continue;
+        tracked.set(service.name, { progress: { state: 'pending' }, milestone: '', sinceMs: 0 });
+        try {
           await start(rollout, service, signal);
+        } catch (error) {
+          return { type: 'start-error', error };
         }
-        // The peer may take longer to restart than a request waits. The deadline bounds the wait.
-        await observe(rollout, service, tracked).catch((error: unknown) => {
-          if (asFailure(error).exitCode !== EXIT.unreachable) throw error;
-        });
-        const { progress } = tracked.get(service.name)!;
-        if (progress.state === 'failed' && !isOptional(app, service.name))
-          return { service, ...progress };
-        if (progress.state === 'failed')
-          terminal.err(`Warning: going on without ${service.key}: ${progress.reason}.\n`);
-        if (progress.state === 'failed' || progress.state === 'ready')
-          waiting = waiting.filter((one) => one !== service);
       }
-      if (waiting.length === 0) return undefined;
-      await delay(POLL_INTERVAL_MS, undefined, { signal });
+      await observe(rollout, service, tracked);
+      const { progress } = tracked.get(service.name)!;
+      if (progress.state === 'failed') {
+        const { reason } = progress;
+        if (!isOptional(app, service.name)) return { type: 'failed', failure: { service, reason } };
+        terminal.err(`Warning: going on without ${service.key}: ${reason}.\n`);
+      }
+      if (progress.state === 'failed' || progress.state === 'ready')
+        waiting = waiting.filter((other) => other !== service);
     }
+    return { type: waiting.length === 0 ? 'ready' : 'waiting' };
+  };
+  try {
+    const state = await waitFor(objects.client, signal, advance, {
+      until: ({ type }) => type !== 'waiting',
+      // The peer may take longer to restart than a request waits. The signal bounds the wait.
+      expectsRestarts: true,
+    });
+    if (state.type === 'start-error') throw state.error;
+    return state.type === 'failed' ? state.failure : undefined;
   } catch (error) {
     if (terminal.interrupted.aborted)
       throw refused(
@@ -187,7 +200,10 @@ async function diagnosisOf({ objects }: Rollout, { workload }: AppService): Prom
       const remedies = status.remedies.filter(
         ({ edit, request }) => edit === undefined && request?.method !== 'PATCH',
       );
-      return findingText({ metadata, status: { ...status, remedies } }, Date.now());
+      return findingText(
+        { metadata, status: { ...status, remedies } },
+        objects.client.clock.wallMs(),
+      );
     })
     .join('');
 }
@@ -201,7 +217,6 @@ type Restored = Pick<AppService, 'key' | 'workload'>;
 async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly Restored[]> {
   const { objects, app, plan } = rollout;
   const restored: Restored[] = [];
-  const signal = abortWithin(rollout.terminal.interrupted, ROLLBACK_TIMEOUT_MS);
   const successions = app.services
     .filter(({ name }) => tracked.has(name))
     .flatMap((to) => predecessorsOf(plan.live, to).map((from) => ({ from, to })));
@@ -215,7 +230,11 @@ async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly Re
   const final = new Set<string>(successorsOfJobs);
   for (const { from, to } of handovers.filter((one) => tracked.has(one.to.name))) {
     if (tracked.get(to.name)!.progress.state === 'ready') final.add(idOf(from));
-    else await endWorkload(objects, to.workload, signal).catch(() => final.add(idOf(from)));
+    else {
+      const end = (deadline: AbortSignal): Promise<void> =>
+        endWorkload(objects, to.workload, deadline);
+      await cleanUp(objects.client, end, ROLLBACK_TIMEOUT_MS).catch(() => final.add(idOf(from)));
+    }
   }
   for (const service of app.services.toReversed()) {
     const { name, workload, prerequisites } = service;
@@ -247,19 +266,18 @@ async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly Re
 }
 
 /** Waits until the restored services are ready, and says how that ended. */
-async function rollbackText(
-  { objects, terminal }: Rollout,
-  restored: readonly Restored[],
-): Promise<string> {
+async function rollbackText(rollout: Rollout, restored: readonly Restored[]): Promise<string> {
   if (restored.length === 0) return '';
-  const signal = abortWithin(terminal.interrupted, ROLLBACK_TIMEOUT_MS);
+  const { objects } = rollout;
+  const { clock } = objects.client;
+  const endMs = clock.monotonicMs() + ROLLBACK_TIMEOUT_MS;
   const keys = restored.map(({ key }) => key).join(', ');
   for (const { key, workload } of restored) {
-    while (!isComplete((await objects.get(workload.kind, workload.metadata.name)) ?? workload)) {
-      if (signal.aborted)
-        return ` Rolled back ${keys}, but ${key} is not ready yet: \`skein why\` says why.`;
-      await delay(POLL_INTERVAL_MS);
-    }
+    const read = async (): Promise<KubeObject> =>
+      (await objects.get(workload.kind, workload.metadata.name)) ?? workload;
+    const timeoutMs = endMs - clock.monotonicMs();
+    if (!isComplete(await waitOptionally(rollout, read, { until: isComplete, timeoutMs })))
+      return ` Rolled back ${keys}, but ${key} is not ready yet: \`skein why\` says why.`;
   }
   return ` Rolled back to the previous version: ${keys}.`;
 }

@@ -1,11 +1,9 @@
 // Waits until the routes of a Compose project are served, and prints each service's state and URLs.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Ingress, IngressClass } from 'kubernetes-types/networking/v1.d.ts';
 import type { FindingObject } from '../../../actors/index.ts';
 import { listFindings } from '../../client/findings.ts';
-import { loadBalancerUrls, routedUrls } from '../../dashboard/urls.ts';
 import { findingText } from '../../output/finding-text.ts';
 import { formatTable } from '../../output/table.ts';
 import { refused } from '../../shell/failure.ts';
@@ -15,27 +13,14 @@ import { idOf } from '../translate/translate.ts';
 import { claimText, isChanged } from './plan.ts';
 import { hasFailed } from './progress.ts';
 import type { Rollout } from './rollout.ts';
+import { ingressPathUrls, preferHttps, servicePortUrls } from '../../output/route-urls.ts';
+import { waitOptionally } from './optional-wait.ts';
 
-const POLL_INTERVAL_MS = 250;
 /** The time that a route has to get an address, and then its first certificate. */
 const ROUTE_TIMEOUT_MS = 30_000;
 const RECENT_CRASH_MS = 300_000;
 const ACME_COMMAND =
   'skein annotate ingressclass skein acme.skein.dev/server=letsencrypt acme.skein.dev/terms=agreed';
-
-/** Reads until `isDone`, or until the timeout. */
-async function poll<T>(
-  { terminal }: Rollout,
-  read: () => Promise<T>,
-  isDone: (value: T) => boolean,
-): Promise<T> {
-  const endMs = performance.now() + ROUTE_TIMEOUT_MS;
-  for (;;) {
-    const value = await read();
-    if (isDone(value) || performance.now() > endMs || terminal.interrupted.aborted) return value;
-    await delay(POLL_INTERVAL_MS);
-  }
-}
 
 const isServed = (route: KubeObject | undefined): boolean =>
   route?.spec?.['type'] === 'NodePort' ||
@@ -43,13 +28,11 @@ const isServed = (route: KubeObject | undefined): boolean =>
 
 function urlsOf(route: KubeObject): readonly string[] {
   if (route.kind === 'Ingress')
-    return routedUrls({ ingresses: [route as Ingress], routes: [], gateways: [] }).map(
-      ({ url }) => url,
-    );
+    return preferHttps(ingressPathUrls(route as Ingress)).map(({ url }) => url);
   const { type, ports = [] } = (route as Service).spec!;
   if (type === 'NodePort')
     return ports.map(({ port, nodePort }) => `port ${port} at node port ${nodePort}`);
-  return loadBalancerUrls(route as Service).map(({ url }) => url);
+  return servicePortUrls(route as Service).map(({ url }) => url);
 }
 
 function stateText(workload: KubeObject): string {
@@ -107,11 +90,10 @@ async function certificateWarning(
   const hasAcme =
     ingressClass === null ||
     ingressClass?.metadata?.annotations?.['acme.skein.dev/server'] !== undefined;
-  const hosts = await poll(
-    rollout,
-    lacking,
-    ({ length }) => length === 0 || !hasAcme || !isChanged(plan, ingress),
-  );
+  const hosts = await waitOptionally(rollout, lacking, {
+    until: ({ length }) => length === 0 || !hasAcme || !isChanged(plan, ingress),
+    timeoutMs: ROUTE_TIMEOUT_MS,
+  });
   if (hosts.length === 0) return undefined;
   const advice = hasAcme
     ? `The name must resolve to the machines; \`skein describe -n ${objects.namespace} ingress ${ingress.metadata.name}\` shows the order.`
@@ -132,7 +114,7 @@ async function rowOf(
   const pods = await rollout.objects.list<Pod>('Pod', { [SERVICE_LABEL]: service.name });
   const warning =
     (live && completionWarning(key, rollout.plan.live.get(idOf(workload)), live)) ??
-    crashWarning(key, pods, Date.now());
+    crashWarning(key, pods, rollout.objects.client.clock.wallMs());
   if (warning !== undefined) rollout.terminal.err(`Warning: ${warning}\n`);
   const own = routes.filter((route) => service.routes.some((one) => idOf(one) === idOf(route)));
   return [
@@ -165,8 +147,10 @@ export async function printSummary(rollout: Rollout): Promise<void> {
   const routes = await Promise.all(
     wanted.map(
       async (route) =>
-        (await poll(rollout, () => objects.get(route.kind, route.metadata.name), isServed)) ??
-        route,
+        (await waitOptionally(rollout, () => objects.get(route.kind, route.metadata.name), {
+          until: isServed,
+          timeoutMs: ROUTE_TIMEOUT_MS,
+        })) ?? route,
     ),
   );
   const verdicts = await Promise.all(routes.map((route) => isAnswered(rollout, route)));
@@ -182,7 +166,7 @@ export async function printSummary(rollout: Rollout): Promise<void> {
   const unserved = routes.filter((route) => !served.includes(route));
   for (const route of unserved) {
     for (const finding of await findingsAbout(rollout, route))
-      terminal.err(findingText(finding, Date.now()));
+      terminal.err(findingText(finding, rollout.objects.client.clock.wallMs()));
   }
   if (unserved.length > 0)
     throw refused(`The services run, but no machine serves ${unserved.map(idOf).join(', ')}.`);

@@ -26,6 +26,15 @@ export interface Version {
 export const readVersions = async (objects: ProjectObjects): Promise<readonly Version[]> =>
   (await readRecords<Version>(objects, 'version')).toSorted((a, b) => a.number - b.number);
 
+/** Throws if there is none. */
+export async function versionsOf(objects: ProjectObjects): Promise<readonly Version[]> {
+  const versions = await readVersions(objects);
+  if (versions.length > 0) return versions;
+  throw refused(
+    `Project ${objects.project} has no version in namespace ${objects.namespace}: each successful \`skein compose up\` adds one.`,
+  );
+}
+
 const withoutContent = (service: AppService): AppService => ({
   ...service,
   prerequisites: service.prerequisites.map((object) => {
@@ -56,7 +65,7 @@ export async function recordVersion(
   if (last !== undefined && isDeepStrictEqual(byName(last.services), byName(services))) return;
   const version: Version = {
     number: (last?.number ?? 0) + 1,
-    deployedAt: new Date().toISOString(),
+    deployedAt: new Date(objects.client.clock.wallMs()).toISOString(),
     summary,
     services,
     images: Object.fromEntries(

@@ -1,7 +1,6 @@
 // Ends a workload before its successor starts: when a volume passes to another service, as when a database is renamed,
 // and when a service's new version is another object, which no controller orders after the old one.
 
-import { setTimeout as delay } from 'node:timers/promises';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { Application, AppService, KubeObject } from '../translate/context.ts';
 import { SERVICE_LABEL } from '../translate/names.ts';
@@ -10,8 +9,7 @@ import { idOf } from '../translate/translate.ts';
 import { templateOf, writesData, writtenVolumes } from '../translate/workload.ts';
 import { hasFailed, isComplete, isOnLostMachine } from './progress.ts';
 import type { ProjectObjects } from './project-objects.ts';
-
-const POLL_INTERVAL_MS = 250;
+import { waitFor } from '../../client/waiting.ts';
 
 export interface Handover {
   /** The deployed workload, which ends first. */
@@ -88,8 +86,9 @@ export async function awaitEndedPods(
     (remaining === undefined || !belongsTo(pod, remaining)) &&
     (!isOnLostMachine(pod) || writtenVolumes(pod.spec!).length > 0);
   const labels = { [SERVICE_LABEL]: serviceOf(workload) };
-  while ((await objects.list<Pod>('Pod', labels)).some(isInTheWay))
-    await delay(POLL_INTERVAL_MS, undefined, { signal });
+  await waitFor(objects.client, signal, () => objects.list<Pod>('Pod', labels), {
+    until: (pods) => !pods.some(isInTheWay),
+  });
 }
 
 /** Deletes the workload, and waits until its pods have ended. Rejects when the signal aborts. */

@@ -4,6 +4,18 @@ import { eachOf, type Invocation } from '../../shell/command.ts';
 import { indexResources, type Resource } from '../../client/resources.ts';
 import { placeManifest, type Placed } from './apply-manifest.ts';
 import { readManifests, type Manifest } from './manifests.ts';
+import type { FlagDefinitions } from '../../shell/flags.ts';
+
+/** The flags of commands that read manifests. */
+export const fileFlags: FlagDefinitions = {
+  filename: {
+    short: 'f',
+    value: 'FILE',
+    repeatable: true,
+    help: 'a file, a directory, an http address, or - for standard input',
+  },
+  recursive: { short: 'R', help: 'also read subdirectories' },
+};
 
 interface Choice {
   readonly isWanted?: (manifest: Manifest) => boolean;

@@ -2,26 +2,15 @@
 
 import type { ApplyOptions, Placed } from '../apply/apply-manifest.ts';
 import { applyManifest, foreseenOutcome } from '../apply/apply-manifest.ts';
-import { filedObjects } from '../apply/file-flags.ts';
+import { filedObjects, fileFlags } from '../apply/file-flags.ts';
 import type { Manifest } from '../apply/manifests.ts';
 import { objectsToPrune, prunedKinds } from '../apply/prune.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { eachOf, namespaceFlag, selectorFlag } from '../../shell/command.ts';
-import type { Arguments, FlagDefinitions } from '../../shell/flags.ts';
+import type { Arguments } from '../../shell/flags.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { fullName, pathOf } from '../../client/resources.ts';
 import { withQuery } from '../../client/api/collection.ts';
-
-/** The flags of commands that read manifests. */
-export const fileFlags: FlagDefinitions = {
-  filename: {
-    short: 'f',
-    value: 'FILE',
-    repeatable: true,
-    help: 'a file, a directory, an http address, or - for standard input',
-  },
-  recursive: { short: 'R', help: 'also read subdirectories' },
-};
 
 const DRY_RUNS: Readonly<Record<string, string>> = {
   none: '',

@@ -46,7 +46,7 @@ export const createTokenCommand: Command = {
       },
     });
     terminal.out(`${status.token}\n`);
-    const grantedSeconds = (Date.parse(status.expirationTimestamp) - Date.now()) / 1_000;
+    const grantedSeconds = (Date.parse(status.expirationTimestamp) - client.clock.wallMs()) / 1_000;
     if (grantedSeconds < (expirationSeconds ?? 0) - CLOCK_SKEW_SECONDS) {
       terminal.err(
         `The cluster limits the lifetime of tokens: this one expires at ${status.expirationTimestamp}.\n`,

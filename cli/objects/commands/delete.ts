@@ -1,32 +1,22 @@
 // `skein delete`: deletes objects from a file, by name or by labels, and waits until they are gone.
 
-import { filedObjects } from '../apply/file-flags.ts';
+import { filedObjects, fileFlags } from '../apply/file-flags.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { eachOf, namespaceFlag, selectorFlag } from '../../shell/command.ts';
-import { delay } from '../../client/command-ports.ts';
-import type { Client } from '../../client/client.ts';
-import { asFailure, isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
-import { fullName, pathOf, targetsOf, type Resource } from '../../client/resources.ts';
-import { deletionObstacle, waitUntil, type ApiList, type ApiObject } from '../../client/watch.ts';
-import { findOriginal } from '../../client/zones/original-object.ts';
+import { isNotFound, wrongUsage } from '../../shell/failure.ts';
+import { fullName, pathOf, targetsOf } from '../../client/resources.ts';
+import type { ApiList } from '../../client/watch.ts';
 import { parseSeconds } from '../../shell/durations.ts';
-import { fileFlags } from './apply.ts';
 import { withQuery } from '../../client/api/collection.ts';
+import { type DeleteTarget, type Deletion, awaitDeletions, deleteObject } from '../deletion.ts';
 
 /** The time limit without --timeout, longer than common grace periods. */
 const WAIT_LIMIT_SECONDS = 3_600;
-const POLL_INTERVAL_MS = 500;
 /**
  * The propagation policies. Background, the default of Kubernetes' clients, deletes owners first and dependents
  * afterwards.
  */
 const PROPAGATION = ['background', 'foreground', 'orphan'];
-
-interface DeleteTarget {
-  readonly resource: Resource;
-  readonly namespace: string;
-  readonly name: string;
-}
 
 async function byFile(invocation: Invocation): Promise<readonly DeleteTarget[]> {
   const placed = await filedObjects(invocation);
@@ -83,53 +73,6 @@ function waitSeconds({ args }: Invocation): number {
   throw wrongUsage(`--timeout ${JSON.stringify(timeout)} is not a time such as 30s.`, 'delete');
 }
 
-/** The uid of the object to delete, to distinguish it from a new one. A claim may exist only in its primary zone. */
-async function uidOf(invocation: Invocation, doomed: DeleteTarget): Promise<string | undefined> {
-  const { client } = await invocation.session();
-  const path = pathOf(doomed.resource, doomed.namespace, doomed.name);
-  const found = await client.json<ApiObject>({ path }).catch((error: unknown) => {
-    if (!isNotFound(error)) throw error;
-  });
-  return found?.metadata?.uid;
-}
-
-interface Deletion extends DeleteTarget {
-  readonly uid: string | undefined;
-  /** The response to the request: the object, if it still existed then. */
-  readonly response: ApiObject;
-}
-
-/**
- * Waits until the object is gone in the zone that performed the deletion. A mirror is removed as soon as the deletion
- * begins, and a StatefulSet's claim may exist only in its primary zone.
- */
-async function awaitOriginalGone(
-  client: Client,
-  { resource, namespace, name, response }: Deletion,
-  { untilMs, interrupted }: { readonly untilMs: number; readonly interrupted: AbortSignal },
-): Promise<void> {
-  const { creationTimestamp, deletionTimestamp, finalizers = [] } = response.metadata ?? {};
-  const isHeld = finalizers.length > 0 || resource.kind === 'Namespace';
-  if (deletionTimestamp === undefined || !isHeld) return;
-  const findObstacle = (): Promise<string | undefined> =>
-    findOriginal(client, pathOf(resource, namespace, name)).then(
-      (found) => {
-        const isSame =
-          found?.metadata?.creationTimestamp === creationTimestamp &&
-          found?.metadata?.deletionTimestamp === deletionTimestamp;
-        return isSame ? deletionObstacle(found) : undefined;
-      },
-      (error: unknown) => asFailure(error).message,
-    );
-  const what = `${fullName(resource, name)} to be gone`;
-  for (let why = await findObstacle(); why !== undefined; why = await findObstacle()) {
-    if (client.clock.monotonicMs() > untilMs)
-      throw refused(`Timed out waiting for ${what}. ${why}`);
-    client.note(`Waiting for ${what}. ${why}`);
-    await delay(client.clock, POLL_INTERVAL_MS, interrupted);
-  }
-}
-
 export const deleteCommand: Command = {
   name: 'delete',
   summary: 'Delete objects and wait until they are gone',
@@ -161,28 +104,15 @@ export const deleteCommand: Command = {
     if (all.length === 0 && !isByFile) terminal.err('No resources found\n');
     const waiting: Deletion[] = [];
     await eachOf(invocation, all, async (doomed) => {
-      const { resource, namespace, name } = doomed;
       try {
-        const uid = await uidOf(invocation, doomed);
-        const path = pathOf(resource, namespace, name);
-        const response = await client.json<ApiObject>({ method: 'DELETE', path, body });
-        const shown = fullName(resource, name).replace('/', ' "');
+        waiting.push(await deleteObject(client, doomed, body));
+        const shown = fullName(doomed.resource, doomed.name).replace('/', ' "');
         terminal.out(`${shown}" deleted\n`);
-        waiting.push({ ...doomed, uid, response });
       } catch (error) {
         if (!isNotFound(error) || args.isSet('ignore-not-found') !== true) throw error;
       }
     });
-    const until = client.clock.monotonicMs() + timeoutSeconds * 1_000;
-    for (const one of args.isSet('wait') === false ? [] : waiting) {
-      const timeoutMs = Math.max(1_000, Math.round(until - client.clock.monotonicMs()));
-      await waitUntil(
-        client,
-        { ...one, timeoutMs, interrupted: terminal.interrupted },
-        (object) => object === undefined || object.metadata?.uid !== one.uid,
-        `${fullName(one.resource, one.name)} to be gone`,
-      );
-      await awaitOriginalGone(client, one, { untilMs: until, interrupted: terminal.interrupted });
-    }
+    if (args.isSet('wait') !== false)
+      await awaitDeletions({ client, terminal }, waiting, timeoutSeconds * 1_000);
   },
 };

@@ -47,7 +47,7 @@ export const describeCommand: Command = {
         }
         if (described++ > 0) terminal.out('\n\n');
         terminal.out(
-          await describeObject(resource.namespaced ? client : ownZone, known, resource, object),
+          await describeObject(resource.namespaced ? client : ownZone, resource, object),
         );
       }
     }

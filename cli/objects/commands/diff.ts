@@ -13,7 +13,7 @@ import { asFailure, CommandFailure, EXIT, refused } from '../../shell/failure.ts
 import { documentOf, formatValue } from '../../output/object-output.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { ApiObject } from '../../client/watch.ts';
-import { fileFlags } from './apply.ts';
+import { fileFlags } from '../apply/file-flags.ts';
 
 /** Exit code 1 means that there are differences, so errors use a higher code. */
 const FAILED = 2;

@@ -14,13 +14,14 @@ import { parseManifests } from '../apply/manifests.ts';
 import type { Client } from '../../client/client.ts';
 import { eachOf, namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { asFailure, EXIT, refused } from '../../shell/failure.ts';
-import { askedByName, objectsOf, type Asked } from '../object-selection.ts';
+import { objectsOf, type Asked } from '../object-selection.ts';
 import { formatObjects } from '../../output/object-output.ts';
 import { fullName, pathOf } from '../../client/resources.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { ApiObject } from '../../client/watch.ts';
-import { fileFlags } from './apply.ts';
 import { withQuery } from '../../client/api/collection.ts';
+import { askedByName } from '../selection-flags.ts';
+import { fileFlags } from '../apply/file-flags.ts';
 
 const NAME = 'edit';
 

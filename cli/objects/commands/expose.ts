@@ -3,7 +3,6 @@
 import { eachOf, namespaceFlag, type Command } from '../../shell/command.ts';
 import {
   givenFields,
-  makeBuilt,
   namespaceOf,
   numberOrText,
   pairsOf,
@@ -12,12 +11,14 @@ import {
 } from '../create/maker-flags.ts';
 import { writeFlags, writeOptionsOf } from '../write-flags.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
-import { askedByName, objectsOf } from '../object-selection.ts';
+import { objectsOf } from '../object-selection.ts';
 import type { Found } from '../../output/object-output.ts';
 import { fullName } from '../../client/resources.ts';
 import type { ApiObject } from '../../client/watch.ts';
-import { fileFlags } from './apply.ts';
 import type { Arguments } from '../../shell/flags.ts';
+import { makeBuilt } from '../create/create-objects.ts';
+import { askedByName } from '../selection-flags.ts';
+import { fileFlags } from '../apply/file-flags.ts';
 
 const NAME = 'expose';
 const TYPES = ['ClusterIP', 'NodePort', 'LoadBalancer', 'ExternalName'];
@@ -142,7 +143,7 @@ export const exposeCommand: Command = {
     const all = await askedByName(invocation);
     await eachOf(invocation, all, async (asked) => {
       const [found] = await objectsOf(client, asked);
-      await makeBuilt(invocation, [serviceOf(args, found!)], writeOptions, 'exposed');
+      await makeBuilt(invocation.session, [serviceOf(args, found!)], writeOptions, 'exposed');
     });
   },
 };

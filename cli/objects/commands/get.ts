@@ -4,7 +4,7 @@ import { namespaceFlag, selectorFlag, type Command, type Invocation } from '../.
 import type { Client } from '../../client/client.ts';
 import { asFailure, CommandFailure, EXIT, isNotFound, wrongUsage } from '../../shell/failure.ts';
 import type { Asked, Selection } from '../object-selection.ts';
-import { askedObjects, objectsOf, pagesOf } from '../object-selection.ts';
+import { objectsOf, pagesOf } from '../object-selection.ts';
 import type { Found } from '../../output/object-output.ts';
 import { objectPrinter, type ObjectPrinter } from '../../output/object-printer.ts';
 import type { ServerTable, TablePrinter } from '../../output/server-table.ts';
@@ -13,8 +13,9 @@ import { sortingBy, type Sorting } from '../../output/sorting.ts';
 import { fullName, pathOf, type Resource } from '../../client/resources.ts';
 import { ALL_ZONES, inZone, withZoneRemedy } from '../../client/zones/zone-choice.ts';
 import { watchFrom, type ApiList, type ApiObject } from '../../client/watch.ts';
-import { fileFlags } from './apply.ts';
 import { withQuery } from '../../client/api/collection.ts';
+import { askedObjects } from '../selection-flags.ts';
+import { fileFlags } from '../apply/file-flags.ts';
 
 /** The requested objects and the output format. */
 interface GetRequest {

@@ -5,12 +5,13 @@ import { resolve } from 'node:path';
 import { eachOf, namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { writeFlags, writeOptionsOf } from '../write-flags.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
-import { askedByName, objectsOf } from '../object-selection.ts';
+import { objectsOf } from '../object-selection.ts';
 import { pathOf } from '../../client/resources.ts';
 import { structureOf } from '../../shell/structure-text.ts';
 import type { ApiObject } from '../../client/watch.ts';
-import { fileFlags } from './apply.ts';
 import { withQuery } from '../../client/api/collection.ts';
+import { askedByName } from '../selection-flags.ts';
+import { fileFlags } from '../apply/file-flags.ts';
 
 const NAME = 'patch';
 

@@ -6,12 +6,14 @@ import { parseWaitMs } from '../../shell/durations.ts';
 import { isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
 import { evaluatePath, valueText } from '../../output/json-path/evaluation.ts';
 import { parseLoosePath } from '../../output/json-path/template.ts';
-import { askedObjects, objectsOf, type Asked } from '../object-selection.ts';
+import { objectsOf, type Asked } from '../object-selection.ts';
 import type { Found } from '../../output/object-output.ts';
 import { OUTPUT_HELP, objectPrinter, readingPath } from '../../output/object-printer.ts';
 import { fullName } from '../../client/resources.ts';
 import { waitUntil, type ApiObject } from '../../client/watch.ts';
-import { fileFlags } from './apply.ts';
+import { portsOf } from '../../client/command-ports.ts';
+import { askedObjects } from '../selection-flags.ts';
+import { fileFlags } from '../apply/file-flags.ts';
 
 const NAME = 'wait';
 /** The timeout that a negative --timeout stands for. */
@@ -118,7 +120,7 @@ async function reach(
   };
   const found = (): Found => ({ resource, object: { metadata: { name }, ...last } });
   if (isDone(first)) return found();
-  const timeoutMs = untilMs - performance.now();
+  const timeoutMs = untilMs - portsOf(invocation.terminal).clock.monotonicMs();
   const what = `${fullName(resource, name)}: ${invocation.args.text('for')}`;
   if (timeoutMs <= 0) throw refused(`Timed out waiting for ${what}.`);
   const { client } = await invocation.session();
@@ -192,7 +194,7 @@ export const waitCommand: Command = {
     const printer = format === '' ? undefined : objectPrinter(format, options);
     const all = await namedObjects(invocation);
     if (all.length === 0 && goal.type !== 'delete') throw refused('No matching resources found.');
-    const untilMs = performance.now() + timeoutMs;
+    const untilMs = portsOf(terminal).clock.monotonicMs() + timeoutMs;
     await eachOf(invocation, all, async (asked) => {
       const found = await reach(invocation, asked, goal, untilMs);
       if (found === undefined) return;

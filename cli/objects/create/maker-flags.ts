@@ -1,10 +1,7 @@
-// `skein create KIND NAME`: creates an object from a few flags, the same one that kubectl would create.
+// What the makers of `skein create KIND NAME` share: their type, and the parsers of their flags.
 
-import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
-import type { WriteOptions } from '../write-flags.ts';
-import { writeFlags, writeOptionsOf, makeObject } from '../write-flags.ts';
-import { refused, wrongUsage } from '../../shell/failure.ts';
-import { fullName, type Resource } from '../../client/resources.ts';
+import type { Invocation } from '../../shell/command.ts';
+import { wrongUsage } from '../../shell/failure.ts';
 import type { ApiObject } from '../../client/watch.ts';
 import type { Arguments, FlagDefinitions } from '../../shell/flags.ts';
 
@@ -74,79 +71,6 @@ export function portOf(text: string, flag: string, command: string): number {
   throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not a port from 1 to 65535.`, command);
 }
 
-/**
- * A stub resource with just enough to print the kind's name, because a dry run without a peer has no discovery data.
- */
-function unservedKind({ apiVersion = '', kind = '' }: ApiObject): Resource {
-  const [version = '', group = ''] = apiVersion.split('/').toReversed();
-  const singular = kind.toLowerCase();
-  const nothing = { shortNames: [], categories: [], verbs: [], plural: singular };
-  return { ...nothing, group, version, kind, singular, namespaced: true };
-}
-
-/** Creates an object that was built from flags. Throws the API's error. */
-export async function makeBuilt(
-  invocation: Invocation,
-  built: readonly ApiObject[],
-  writeOptions: WriteOptions = writeOptionsOf(invocation),
-  done?: string,
-): Promise<void> {
-  for (const object of built) {
-    if (writeOptions.dryRun === 'client') {
-      await makeObject(invocation, writeOptions, { resource: unservedKind(object), object }, done);
-      continue;
-    }
-    const resources = await (await invocation.session()).resources();
-    const resource = resources.ofKind(object.apiVersion ?? '', object.kind ?? '');
-    if (resource === undefined) {
-      const name = fullName(unservedKind(object), object.metadata?.name ?? '');
-      throw refused(
-        `Cannot create ${name}: this peer does not serve ${object.apiVersion} ${object.kind}.`,
-      );
-    }
-    await makeObject(invocation, writeOptions, { resource, object }, done);
-  }
-}
-
 /** The namespace only becomes part of the object if a flag names it. */
 export const namespaceOf = ({ args }: Pick<Order, 'args'>): Fields =>
   givenFields({ namespace: args.text('namespace') });
-
-function wordsOf({ args, command }: Invocation, { types }: Maker): readonly [string, string] {
-  const positionals = args.positionals;
-  if (types === undefined) {
-    if (positionals.length === 1) return ['', positionals[0]!];
-    throw wrongUsage(`Specify one NAME, not ${positionals.length}.`, command.name);
-  }
-  const [type = '', name] = positionals;
-  if (!types.includes(type)) {
-    const what =
-      type === '' ? 'Specify a type' : `Unknown type ${JSON.stringify(type)}. Use one of`;
-    throw wrongUsage(`${what}: ${types.join(', ')}.`.replace('of:', 'of'), command.name);
-  }
-  if (name !== undefined && positionals.length === 2) return [type, name];
-  throw wrongUsage(`Specify one NAME after ${type}, not ${positionals.length - 1}.`, command.name);
-}
-
-/** Makes the `create` command for one kind. */
-export function createCommandOf(maker: Maker): Command {
-  const { kind, aliases = [], types, namespaced = true } = maker;
-  const choice = types === undefined ? '' : `${types.join('|')} `;
-  return {
-    name: `create ${kind}`,
-    aliases: aliases.map((alias) => `create ${alias}`),
-    summary: maker.summary,
-    usage: `${choice}NAME${maker.usage === undefined ? '' : ` ${maker.usage}`}`,
-    flags: { ...maker.flags, ...(namespaced ? namespaceFlag : {}), ...writeFlags },
-    asksPeer: true,
-    examples: maker.examples,
-    run: async (invocation) => {
-      const [type, name] = wordsOf(invocation, maker);
-      const command = invocation.command.name;
-      const { args } = invocation;
-      const object = await maker.make({ command, name, args, invocation }, type);
-      const metadata = { ...namespaceOf({ args }), ...object.metadata, name };
-      await makeBuilt(invocation, [{ ...object, metadata }]);
-    },
-  };
-}

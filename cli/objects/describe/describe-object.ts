@@ -2,26 +2,16 @@
 
 import type { Client } from '../../client/client.ts';
 import { formatValue } from '../../output/object-output.ts';
-import { pathOf, type Resource, type Resources } from '../../client/resources.ts';
-import type { ApiList, ApiObject } from '../../client/watch.ts';
+import type { Resource } from '../../client/resources.ts';
+import type { ApiObject } from '../../client/watch.ts';
 import { nodeDescription } from './node-description.ts';
 import type { Description, Line } from '../../output/outline.ts';
 import { ageText, formatOutline, formatSection, mapText, orNone } from '../../output/outline.ts';
 import { podDescription } from './pod-description.ts';
 import { serviceDescription } from './service-description.ts';
 import { workloadDescription } from './workload-description.ts';
-import { withQuery } from '../../client/api/collection.ts';
-
-interface EventObject extends ApiObject {
-  readonly type?: string;
-  readonly reason?: string;
-  readonly message?: string;
-  readonly count?: number;
-  readonly lastTimestamp?: string;
-  readonly eventTime?: string;
-  readonly source?: { readonly component?: string };
-  readonly reportingComponent?: string;
-}
+import type { Node, Service } from 'kubernetes-types/core/v1.d.ts';
+import type { Stored } from '../../../actors/index.ts';
 
 /** The most events that are shown; the newest ones are kept. */
 const EVENTS_LIMIT = 50;
@@ -44,22 +34,17 @@ function metadataLines({ metadata }: ApiObject): readonly Line[] {
   ];
 }
 
-const timeOf = ({ lastTimestamp, eventTime, metadata }: EventObject): string =>
+const timeOf = ({ lastTimestamp, eventTime, metadata }: Stored<'Event'>): string =>
   lastTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? '';
 
-async function eventsText(
-  client: Client,
-  resources: Resources,
-  { metadata, kind }: ApiObject,
-): Promise<string> {
+async function eventsText(client: Client, { metadata, kind }: ApiObject): Promise<string> {
   const uid = metadata?.uid;
   const fieldSelector = `involvedObject.kind=${kind ?? ''},involvedObject.uid=${uid ?? ''}`;
-  const path = withQuery(pathOf(resources.named('events'), metadata?.namespace ?? ''), {
-    fieldSelector,
-  });
-  const { items } = await client.json<ApiList<EventObject>>({ path });
+  const items = await client.api
+    .events(metadata?.namespace ?? '')
+    .list({ query: { fieldSelector } });
   if (items.length === 0) return 'Events:  <none>\n';
-  const now = Date.now();
+  const now = client.clock.wallMs();
   const newest = [...items].sort((a, b) => (timeOf(a) < timeOf(b) ? -1 : 1)).slice(-EVENTS_LIMIT);
   return formatSection('Events', [
     ['TYPE', 'REASON', 'AGE', 'FROM', 'MESSAGE'],
@@ -79,11 +64,7 @@ function anyText(object: ApiObject): string {
   return Object.keys(rest).length === 0 ? '' : formatValue(rest, 'yaml');
 }
 
-async function describeKind(
-  client: Client,
-  resources: Resources,
-  object: ApiObject,
-): Promise<Description> {
+async function describeKind(client: Client, object: ApiObject): Promise<Description> {
   switch (object.kind) {
     case 'Pod':
       return podDescription(object);
@@ -91,9 +72,9 @@ async function describeKind(
     case 'ReplicaSet':
       return workloadDescription(object);
     case 'Service':
-      return serviceDescription(client, resources, object);
+      return serviceDescription(client, object as object as Service);
     case 'Node':
-      return nodeDescription(client, resources, object);
+      return nodeDescription(client, object as object as Node);
     default:
       return { facts: [], sections: [anyText(object)] };
   }
@@ -102,13 +83,12 @@ async function describeKind(
 /** Returns the whole description. */
 export async function describeObject(
   client: Client,
-  resources: Resources,
   resource: Resource,
   read: ApiObject,
 ): Promise<string> {
   const object: ApiObject = { ...read, kind: resource.kind };
-  const { facts, sections } = await describeKind(client, resources, object);
-  const events = resource.kind === 'Event' ? '' : await eventsText(client, resources, object);
+  const { facts, sections } = await describeKind(client, object);
+  const events = resource.kind === 'Event' ? '' : await eventsText(client, object);
   return [formatOutline([...metadataLines(object), ...facts]), ...sections, events]
     .filter((text) => text !== '')
     .join('\n');

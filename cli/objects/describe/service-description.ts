@@ -1,28 +1,9 @@
 // Describes a Service: its addresses, and the endpoints behind them.
 
 import type { Client } from '../../client/client.ts';
-import { pathOf, type Resources } from '../../client/resources.ts';
-import type { ApiList, ApiObject } from '../../client/watch.ts';
 import { mapText, orNone, type Description, type Line } from '../../output/outline.ts';
-import { withQuery } from '../../client/api/collection.ts';
-
-interface ServicePort {
-  readonly name?: string;
-  readonly port: number;
-  readonly targetPort?: string | number;
-  readonly nodePort?: number;
-  readonly protocol?: string;
-}
-
-interface Slice extends ApiObject {
-  readonly endpoints?: readonly {
-    readonly addresses?: readonly string[];
-    readonly conditions?: { readonly ready?: boolean };
-    readonly nodeName?: string;
-    readonly targetRef?: { readonly name?: string };
-  }[];
-  readonly ports?: readonly { readonly port?: number }[] | null;
-}
+import type { Service, ServicePort } from 'kubernetes-types/core/v1.d.ts';
+import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
 
 function portText({ name, port, targetPort, nodePort, protocol }: ServicePort): string {
   const label = name === undefined ? '' : `${name} `;
@@ -30,7 +11,7 @@ function portText({ name, port, targetPort, nodePort, protocol }: ServicePort): 
   return `${label}${port}/${protocol ?? 'TCP'} to ${orNone(targetPort)}${node}`;
 }
 
-function endpointLines(slices: readonly Slice[]): readonly string[] {
+function endpointLines(slices: readonly EndpointSlice[]): readonly string[] {
   return slices.flatMap(({ endpoints, ports }) =>
     (endpoints ?? []).flatMap(({ addresses = [], conditions, nodeName, targetRef }) =>
       addresses.map((address) => {
@@ -43,25 +24,21 @@ function endpointLines(slices: readonly Slice[]): readonly string[] {
 }
 
 /** Describes a Service, without the metadata and events that all kinds share. */
-export async function serviceDescription(
-  client: Client,
-  resources: Resources,
-  service: ApiObject,
-): Promise<Description> {
+export async function serviceDescription(client: Client, service: Service): Promise<Description> {
   const { metadata, spec = {} } = service;
-  const path = withQuery(pathOf(resources.named('endpointslices'), metadata?.namespace ?? ''), {
-    labelSelector: `kubernetes.io/service-name=${metadata?.name ?? ''}`,
-  });
-  const { items } = await client.json<ApiList<Slice>>({ path });
-  const endpoints = endpointLines(items);
+  const labelSelector = `kubernetes.io/service-name=${metadata?.name ?? ''}`;
+  const slices = await client.api
+    .endpointSlices(metadata?.namespace ?? '')
+    .list({ query: { labelSelector } });
+  const endpoints = endpointLines(slices);
   const virtualIps = metadata?.annotations?.['skein.dev/virtual-ip-addresses'];
   const facts: readonly Line[] = [
-    ['Selector', mapText(spec['selector'] as Readonly<Record<string, string>> | undefined)],
-    ['Type', orNone(spec['type'])],
-    ['Cluster IP', orNone(spec['clusterIP'])],
+    ['Selector', mapText(spec.selector)],
+    ['Type', orNone(spec.type)],
+    ['Cluster IP', orNone(spec.clusterIP)],
     ...(virtualIps === undefined ? [] : [['Virtual IP', virtualIps] as const]),
-    ['Ports', ((spec['ports'] ?? []) as readonly ServicePort[]).map(portText).join('\n')],
-    ['Session affinity', orNone(spec['sessionAffinity'])],
+    ['Ports', (spec.ports ?? []).map(portText).join('\n')],
+    ['Session affinity', orNone(spec.sessionAffinity)],
     ['Endpoints', endpoints.length === 0 ? '<none>' : endpoints.join('\n')],
   ];
   return { facts, sections: [] };

@@ -9,7 +9,6 @@ import { namespaceFlag, type Command, type Invocation } from '../../shell/comman
 import { runExec } from '../../client/streams/exec-socket.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { pathTo } from '../../client/streams/joined-terminal.ts';
-import { pathOf } from '../../client/resources.ts';
 
 const NAME = 'cp';
 /** How much of the container command's error output is kept. */
@@ -51,8 +50,8 @@ async function runThere(
   argv: readonly string[],
   { input, out = new PassThrough().resume() }: Streams = {},
 ): Promise<Ended> {
-  const { client, resources, namespace: own } = await session();
-  const path = pathOf((await resources()).named('pods'), namespace ?? own, pod, 'exec');
+  const { client, namespace: own } = await session();
+  const path = client.api.pods(namespace ?? own).path(pod, { subresource: 'exec' });
   const wants = { container: args.text('container'), stdin: input !== undefined, tty: false };
   let stderr = '';
   const err = new Writable({

@@ -8,24 +8,15 @@ import { cellText, createRowPrinter } from '../../output/table.ts';
 import { momentOf } from '../logs/requested-logs.ts';
 import { zoneOf } from '../../client/zones/zone-choice.ts';
 import { pastEvents } from '../logs/past-events.ts';
-import { pathOf, targetsOf, type Resource } from '../../client/resources.ts';
-import { watchFrom, type ApiList, type ApiObject } from '../../client/watch.ts';
-import { withQuery } from '../../client/api/collection.ts';
+import { targetsOf, type Resource } from '../../client/resources.ts';
+import { watchFrom, type ApiObject } from '../../client/watch.ts';
+import { portsOf } from '../../client/command-ports.ts';
+import type { Stored } from '../../../actors/index.ts';
 
 const NAME = 'events';
 const TYPES = ['Normal', 'Warning'];
 
-interface EventObject extends ApiObject {
-  readonly type?: string;
-  readonly reason?: string;
-  readonly message?: string;
-  readonly count?: number;
-  readonly firstTimestamp?: string;
-  readonly lastTimestamp?: string;
-  readonly eventTime?: string;
-  readonly series?: { readonly count?: number; readonly lastObservedTime?: string };
-  readonly involvedObject?: { readonly kind?: string; readonly name?: string };
-}
+type EventObject = ApiObject & Stored<'Event'>;
 
 const firstTime = ({ firstTimestamp, eventTime, metadata }: EventObject): string =>
   firstTimestamp ?? eventTime ?? metadata?.creationTimestamp ?? '';
@@ -74,7 +65,7 @@ function showing(
     ];
     const rows = events.map((event) => [
       ...origin(cellText(zoneOf(event)), cellText(event.metadata?.namespace)),
-      seenText(event, Date.now()),
+      seenText(event, portsOf(terminal).clock.wallMs()),
       cellText(event.type),
       cellText(event.reason),
       `${event.involvedObject?.kind}/${event.involvedObject?.name}`,
@@ -113,7 +104,7 @@ async function withPast(
   subject: Subject | undefined,
   present: readonly EventObject[],
 ): Promise<readonly EventObject[]> {
-  const since = momentOf(invocation, 'since');
+  const since = momentOf('since', invocation.args.text('since'), NAME);
   const [asked] = since;
   if (asked === undefined) return present;
   const { client } = await invocation.session();
@@ -126,7 +117,8 @@ async function withPast(
     [...past.events.filter(isAbout), ...present].map((event) => [event.metadata?.uid, event]),
   );
   const seconds = parseSeconds(asked[1]);
-  const sinceMs = seconds === undefined ? Date.parse(asked[1]) : Date.now() - seconds * 1_000;
+  const sinceMs =
+    seconds === undefined ? Date.parse(asked[1]) : client.clock.wallMs() - seconds * 1_000;
   return [...all.values()].filter((event) => Date.parse(lastTime(event)) >= sinceMs);
 }
 
@@ -159,10 +151,10 @@ export const eventsCommand: Command = {
     const isEverywhere = args.isSet('all-namespaces') === true;
     const resource = (await resources()).named('events');
     const show = showing(invocation, resource, isEverywhere, isMerged);
-    const path = pathOf(resource, isEverywhere ? '' : namespace);
+    const events = client.api.events(isEverywhere ? '' : namespace);
     const subject = await subjectOf(invocation);
     const query = { fieldSelector: selectorOf(subject) };
-    const list = await client.json<ApiList<EventObject>>({ path: withQuery(path, query) });
+    const list = await events.listing({ query });
     const scope = isEverywhere ? undefined : namespace;
     const found = (await withPast(invocation, scope, subject, list.items)).filter(isWanted);
     const isWatching = args.isSet('watch') === true;
@@ -177,7 +169,7 @@ export const eventsCommand: Command = {
     if (!isWatching) return;
     const { resourceVersion = '' } = list.metadata ?? {};
     const pathAt = (version: string): string =>
-      withQuery(path, { ...query, resourceVersion: version, watch: true });
+      events.path(undefined, { query: { ...query, resourceVersion: version, watch: true } });
     const { interrupted } = terminal;
     for await (const { type, object } of watchFrom(
       client,
@@ -186,7 +178,8 @@ export const eventsCommand: Command = {
       resourceVersion,
       interrupted,
     )) {
-      if (type !== 'DELETED' && isWanted(object)) show([object], false);
+      const event = object as EventObject;
+      if (type !== 'DELETED' && isWanted(event)) show([event], false);
     }
   },
 };

@@ -2,9 +2,7 @@
 
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { joinTerminal } from '../../client/streams/joined-terminal.ts';
-import { findPods } from '../../objects/pod-choice.ts';
-import { pathOf } from '../../client/resources.ts';
+import { execInPod } from '../pod-exec.ts';
 
 function wordsOf({ args }: Invocation): {
   readonly target: string;
@@ -37,17 +35,12 @@ export const execCommand: Command = {
   run: async (invocation) => {
     const { args, terminal } = invocation;
     const { target, words } = wordsOf(invocation);
-    const session = await invocation.session();
-    const [pod] = await findPods(session, target, undefined);
-    const { name = '', namespace = '' } = pod!.metadata ?? {};
-    const stdin = args.isSet('stdin') === true;
-    const isTerminal = args.isSet('tty') === true && terminal.isInteractive;
-    if (args.isSet('tty') === true && !isTerminal) {
-      terminal.err('Standard input is not a terminal; continuing without a TTY.\n');
-    }
-    const resources = await session.resources();
-    const path = pathOf(resources.named('pods'), namespace, name, 'exec');
-    const wants = { container: args.text('container'), stdin, tty: isTerminal };
-    return joinTerminal(session.client.peer(), terminal, path, words, wants);
+    return execInPod(await invocation.session(), terminal, {
+      target,
+      argv: words,
+      container: args.text('container'),
+      stdin: args.isSet('stdin') === true,
+      tty: args.isSet('tty') === true,
+    });
   },
 };

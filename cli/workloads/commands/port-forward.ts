@@ -5,9 +5,8 @@ import { namespaceFlag, type Command, type Invocation } from '../../shell/comman
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { findPods } from '../../objects/pod-choice.ts';
 import { joinPort } from '../../client/streams/port-socket.ts';
-import { pathOf } from '../../client/resources.ts';
-import type { ApiObject } from '../../client/watch.ts';
 import { withQuery } from '../../client/api/collection.ts';
+import type { Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 
 const NAME = 'port-forward';
 const LARGEST_PORT = 65_535;
@@ -33,30 +32,19 @@ export function parseForward(text: string): PortMapping {
   return { local: Number(local), remote };
 }
 
-interface ServicePort {
-  readonly name?: string;
-  readonly port: number;
-  readonly targetPort?: number | string;
-}
-
-interface ContainerPort {
-  readonly name?: string;
-  readonly containerPort: number;
-}
-
 /** The Service that the argument names. Undefined for anything else. */
-async function serviceOf({ session }: Invocation, target: string): Promise<ApiObject | undefined> {
+async function serviceOf({ session }: Invocation, target: string): Promise<Service | undefined> {
   const [kind = '', name] = target.split('/');
   if (name === undefined) return undefined;
   const { client, resources, namespace } = await session();
   const resource = (await resources()).named(kind);
   if (resource.kind !== 'Service') return undefined;
-  return client.json<ApiObject>({ path: pathOf(resource, namespace, name) });
+  return client.api.services(namespace).get(name);
 }
 
 /** Finds the pod's port by the number or name of the Service's port, or of the pod's own port. */
-function portOf(pod: ApiObject, service: ApiObject | undefined, remote: string): number {
-  const offered = (service?.spec?.['ports'] ?? []) as readonly ServicePort[];
+function portOf(pod: Pod, service: Service | undefined, remote: string): number {
+  const offered = service?.spec?.ports ?? [];
   const servicePort = offered.find(({ name, port }) => name === remote || String(port) === remote);
   if (service !== undefined && servicePort === undefined) {
     const known = offered.map(({ port }) => port).join(', ');
@@ -64,10 +52,7 @@ function portOf(pod: ApiObject, service: ApiObject | undefined, remote: string):
   }
   const wanted = String(servicePort?.targetPort ?? servicePort?.port ?? remote);
   if (/^\d+$/.test(wanted)) return Number(wanted);
-  const containers = (pod.spec?.['containers'] ?? []) as readonly {
-    readonly ports?: readonly ContainerPort[];
-  }[];
-  const ports = containers.flatMap(({ ports: own = [] }) => own);
+  const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
   const found = ports.find(({ name }) => name === wanted);
   if (found !== undefined) return found.containerPort;
   const known = ports.map(({ name, containerPort }) => name ?? containerPort).join(', ') || 'none';
@@ -125,13 +110,13 @@ async function listenAll(
 /** Runs until it is interrupted or the pod is gone. */
 async function forward(
   invocation: Invocation,
-  pod: ApiObject,
+  pod: Pod,
   mappings: readonly (readonly [PortMapping, number])[],
 ): Promise<void> {
   const { terminal, session } = invocation;
-  const { client, resources } = await session();
+  const { client } = await session();
   const { name = '', namespace = '' } = pod.metadata ?? {};
-  const base = pathOf((await resources()).named('pods'), namespace, name, 'portforward');
+  const base = client.api.pods(namespace).path(name, { subresource: 'portforward' });
   const open = new Set<Socket>();
   const servers: Server[] = [];
   try {

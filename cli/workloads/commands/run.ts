@@ -1,12 +1,9 @@
 // `skein run NAME --image IMAGE`: creates a pod from a few flags. With -i, it also attaches to the pod's process.
 
 import { mergePatch } from '../../../runtime/index.ts';
-import { attachPod } from '../../client/streams/attachment.ts';
-import { runPodCommand } from '../../client/streams/pod-command.ts';
-import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
+import { namespaceFlag, type Command } from '../../shell/command.ts';
 import {
   givenFields,
-  makeBuilt,
   namespaceOf,
   neededText,
   pairOf,
@@ -17,10 +14,11 @@ import {
 import { writeFlags, writeOptionsOf } from '../../objects/write-flags.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
-import { pathOf } from '../../client/resources.ts';
 import { structureOf } from '../../shell/structure-text.ts';
 import type { ApiObject } from '../../client/watch.ts';
 import type { Arguments } from '../../shell/flags.ts';
+import { makeBuilt } from '../../objects/create/create-objects.ts';
+import { runAttached } from '../attached-run.ts';
 
 const NAME = 'run';
 const RESTARTS = ['Always', 'OnFailure', 'Never'];
@@ -101,20 +99,6 @@ function startMsOf(args: Arguments): number {
   throw wrongUsage(`--pod-running-timeout ${JSON.stringify(text)} is not a time such as 2m.`, NAME);
 }
 
-/** Ends with the exit code of the pod's process. */
-async function attend(invocation: Invocation, name: string, startMs: number): Promise<number> {
-  const { client, resources, namespace } = await invocation.session();
-  const resource = (await resources()).named('pods');
-  try {
-    return await attachPod(invocation, { resource, namespace, name, container: name, startMs });
-  } finally {
-    if (invocation.args.isSet('rm') === true) {
-      await client.json({ method: 'DELETE', path: pathOf(resource, namespace, name) });
-      invocation.terminal.err(`pod "${name}" deleted\n`);
-    }
-  }
-}
-
 export const runCommand: Command = {
   name: NAME,
   summary: 'Run one pod of an image; with -it, attach a terminal',
@@ -169,36 +153,22 @@ export const runCommand: Command = {
     const writeOptions = writeOptionsOf(invocation);
     const startMs = startMsOf(args);
     if (!stays || writeOptions.dryRun !== 'none') {
-      await makeBuilt(invocation, built, writeOptions);
+      await makeBuilt(invocation.session, built, writeOptions);
       return EXIT.done;
     }
     // Only the output of the pod is printed, without a message about its creation.
     const create = (object: ApiObject): Promise<unknown> =>
-      makeBuilt(invocation, [object], { ...writeOptions, report: () => undefined });
+      makeBuilt(invocation.session, [object], { ...writeOptions, report: () => undefined });
     if (isExposed) await create(serviceOf(args, pod));
-    const { terminal, session } = invocation;
-    const isPiped = args.isSet('stdin') === true && args.isSet('tty') !== true;
-    if (isPiped && args.isSet('rm') === true && restartOf(args) !== 'OnFailure') {
-      const { resources, namespace } = await session();
-      const exitCode = await runPodCommand(invocation, {
-        resource: (await resources()).named('pods'),
-        namespace,
-        startMs,
-        pod,
-        create,
-        stdin: true,
-        tty: false,
-      });
-      if (exitCode !== undefined) {
-        terminal.err(`pod "${name}" deleted\n`);
-        return exitCode;
-      }
-    } else if (args.isSet('tty') !== true && !terminal.isInteractive) {
-      terminal.err(
-        'The output may lack its beginning or come from the log. For exact streams, use -i --rm.\n',
-      );
-    }
-    await create(pod);
-    return attend(invocation, name, startMs);
+    return runAttached(await invocation.session(), invocation.terminal, {
+      name,
+      pod,
+      create,
+      startMs,
+      restartPolicy: restartOf(args),
+      stdin: args.isSet('stdin') === true,
+      tty: args.isSet('tty') === true,
+      deletesPod: args.isSet('rm') === true,
+    });
   },
 };

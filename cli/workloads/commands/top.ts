@@ -5,12 +5,13 @@ import { wrongUsage } from '../../shell/failure.ts';
 import { amountOf } from '../../output/amounts.ts';
 import { formatTable } from '../../output/table.ts';
 import { zoneOf } from '../../client/zones/zone-choice.ts';
-import { pathOf } from '../../client/resources.ts';
-import type { ApiList, ApiObject } from '../../client/watch.ts';
-import { withQuery } from '../../client/api/collection.ts';
+import type { ApiObject } from '../../client/watch.ts';
+import { type ResourceNames, createCollection } from '../../client/api/collection.ts';
 
 const NAME = 'top';
-const METRICS = '/apis/metrics.k8s.io/v1beta1';
+const METRICS_VERSION = 'metrics.k8s.io/v1beta1';
+const NODE_METRICS = { apiVersion: METRICS_VERSION, kind: 'NodeMetrics', plural: 'nodes' };
+const POD_METRICS = { apiVersion: METRICS_VERSION, kind: 'PodMetrics', plural: 'pods' };
 const SORTS = ['cpu', 'memory'] as const;
 const MIB = 2 ** 20;
 
@@ -62,33 +63,29 @@ function ordered(takers: readonly UsageRow[], { args }: Invocation): readonly Us
 /** The metrics of one object, or of all that match the selector. */
 async function readMetrics(
   { args, session }: Invocation,
-  collection: string,
+  resource: ResourceNames,
+  namespace: string,
   name: string | undefined,
 ): Promise<readonly Metrics[]> {
   const { client } = await session();
-  const path = `${METRICS}/${collection}`;
-  if (name !== undefined) {
-    return [await client.json<Metrics>({ path: `${path}/${encodeURIComponent(name)}` })];
-  }
-  const query = { labelSelector: args.text('selector') };
-  return (await client.json<ApiList<Metrics>>({ path: withQuery(path, query) })).items;
+  const metrics = createCollection<Metrics>(client.json, resource, namespace);
+  if (name !== undefined) return [await metrics.get(name)];
+  return metrics.list({ query: { labelSelector: args.text('selector') } });
 }
 
 async function nodeRows(invocation: Invocation, name: string | undefined): Promise<string[][]> {
   const { args, session } = invocation;
-  const metrics = await readMetrics(invocation, 'nodes', name);
-  const { client, resources, isMerged } = await session();
-  const nodes = await client.json<ApiList>({
-    path: pathOf((await resources()).named('nodes'), ''),
-  });
+  const metrics = await readMetrics(invocation, NODE_METRICS, '', name);
+  const { client, isMerged } = await session();
+  const nodes = await client.api.nodes.list();
   const field = args.isSet('show-capacity') === true ? 'capacity' : 'allocatable';
-  const namesOf = (node: ApiObject): readonly string[] => [
+  const namesOf = (node: Pick<ApiObject, 'metadata'>): readonly string[] => [
     ...(isMerged() ? [zoneOf(node)] : []),
     node.metadata?.name ?? '',
   ];
   const capacityOf = (names: readonly string[]): Usage => {
-    const found = nodes.items.find((node) => namesOf(node).join() === names.join());
-    return usageOf(found?.status?.[field] as Amounts | undefined);
+    const found = nodes.find((node) => namesOf(node).join() === names.join());
+    return usageOf(found?.status?.[field]);
   };
   const takers = metrics.map((node) => ({ names: namesOf(node), usage: usageOf(node.usage) }));
   return [
@@ -111,9 +108,8 @@ async function podRows(invocation: Invocation, name: string | undefined): Promis
   if (isEverywhere && name !== undefined) {
     throw wrongUsage('A name cannot be combined with -A: omit one of them.', NAME);
   }
-  const scope = isEverywhere ? 'pods' : `namespaces/${encodeURIComponent(namespace)}/pods`;
   const withContainers = args.isSet('containers') === true;
-  const metrics = await readMetrics(invocation, scope, name);
+  const metrics = await readMetrics(invocation, POD_METRICS, isEverywhere ? '' : namespace, name);
   const takers = metrics.flatMap((pod): readonly UsageRow[] => {
     const { metadata, containers = [] } = pod;
     const names = [

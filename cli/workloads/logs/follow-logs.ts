@@ -1,6 +1,5 @@
-// Follows the logs that a command line selects, from several pods and from pods that start later.
+// Follows the logs that the options select, from several pods and from pods that start later.
 
-import type { Invocation } from '../../shell/command.ts';
 import { isForbidden, wrongUsage } from '../../shell/failure.ts';
 import { podSelectorOf } from '../../objects/pod-choice.ts';
 import { pathOf } from '../../client/resources.ts';
@@ -10,28 +9,28 @@ import { followPods, type Following } from './followed-pods.ts';
 import { readableNamespaces } from './log-search.ts';
 import { placeText } from './printed-line.ts';
 import { isTerminal, shownLine } from '../../output/shown-text.ts';
+import { type LogOptions, isGiven, logStart } from './requested-logs.ts';
+import type { Terminal } from '../../shell/terminal.ts';
 
-const PAST_ONLY = ['regexp', 'until', 'around', 'output'];
+const PAST_ONLY = ['regexp', 'until', 'around', 'output'] as const;
 
 /** A text without a capital letter matches in any case, as in a search. */
 const has = (line: string, text: string): boolean =>
   (text === text.toLowerCase() ? line.toLowerCase() : line).includes(text);
 
 async function chosen(
-  { args }: Invocation,
   session: Session,
+  { target, node, selector }: LogOptions,
 ): Promise<Pick<Following, 'labelSelector' | 'isWanted'>> {
-  const [target] = args.positionals;
-  const node = args.text('node');
   const isThere = ({ spec }: ApiObject): boolean =>
     node === undefined || spec?.['nodeName'] === node;
-  const selectors = [args.text('selector')];
+  const selectors = [selector];
   if (target !== undefined) {
     const [kind = '', name = ''] = target.includes('/') ? target.split('/', 2) : ['pods', target];
     const resource = (await session.resources()).named(kind);
     if (resource.plural === 'pods') {
       return {
-        labelSelector: selectors[0],
+        labelSelector: selector,
         isWanted: (pod) => isThere(pod) && pod.metadata?.name === name,
       };
     }
@@ -50,7 +49,7 @@ async function chosen(
 /** For a user who may not list all pods, the namespaces that a search would cover. */
 async function allNamespaces({ client }: Session): Promise<readonly string[]> {
   try {
-    await client.json({ path: '/api/v1/pods?limit=1' });
+    await client.api.pods('').list({ query: { limit: 1 } });
     return [''];
   } catch (error) {
     const readable = isForbidden(error) ? await readableNamespaces(client) : [];
@@ -59,31 +58,30 @@ async function allNamespaces({ client }: Session): Promise<readonly string[]> {
   }
 }
 
-export async function followAsked(
-  invocation: Invocation,
+export async function followLogs(
   session: Session,
-  begin: Following['begin'],
+  terminal: Terminal,
+  options: LogOptions,
 ): Promise<void> {
-  const { args, terminal } = invocation;
-  const past = PAST_ONLY.find((flag) => args.texts(flag).length > 0);
+  const begin = logStart(options);
+  const past = PAST_ONLY.find((flag) => isGiven(options[flag]));
   if (past !== undefined) {
     throw wrongUsage(
       `--${past} applies only to past lines and cannot be combined with -f.`,
       'logs',
     );
   }
-  const isAll = args.isSet('all') === true;
-  const hasTime = args.isSet('timestamps') === true;
+  const isAll = options.isOfAllNamespaces === true;
+  const hasTime = options.timestamps === true;
   const isShown = isTerminal(terminal.outStream);
   const form = { place: isAll ? 'namespace' : 'pod', hasTime, isShown } as const;
-  const wanted = args.texts('grep');
-  const unwanted = args.texts('not');
+  const { grep: wanted = [], not: unwanted = [] } = options;
   await followPods({
     client: session.client,
     pods: (await session.resources()).named('pods'),
     namespaces: isAll ? await allNamespaces(session) : [session.namespace],
-    ...(await chosen(invocation, session)),
-    container: args.text('container'),
+    ...(await chosen(session, options)),
+    container: options.container,
     begin,
     hasTime,
     interrupted: terminal.interrupted,

@@ -7,6 +7,7 @@ import { asFailure, isForbidden, refused } from '../../shell/failure.ts';
 import { pathOf, type Resource } from '../../client/resources.ts';
 import { watchFrom, type ApiList, type ApiObject } from '../../client/watch.ts';
 import { withQuery } from '../../client/api/collection.ts';
+import type { ContainerStatus, PodStatus } from 'kubernetes-types/core/v1.d.ts';
 
 /** The most logs that are followed at once, since each log needs its own request. */
 const LOGS_LIMIT = 100;
@@ -28,18 +29,12 @@ export interface Following {
   readonly note: (sentence: string) => void;
 }
 
-interface ContainerState {
-  readonly name: string;
-  readonly restartCount?: number;
-  readonly state?: Readonly<Record<string, unknown>>;
-}
-
 /** The containers that have started. */
-function startedIn({ status }: ApiObject): readonly ContainerState[] {
-  const all = ['initContainerStatuses', 'containerStatuses'].flatMap(
-    (field) => (status?.[field] ?? []) as readonly ContainerState[],
+function startedIn(pod: ApiObject): readonly ContainerStatus[] {
+  const { initContainerStatuses, containerStatuses } = (pod.status ?? {}) as PodStatus;
+  return [...(initContainerStatuses ?? []), ...(containerStatuses ?? [])].filter(
+    ({ state }) => state?.running !== undefined || state?.terminated !== undefined,
   );
-  return all.filter(({ state }) => state?.['running'] !== undefined || state?.['terminated']);
 }
 
 async function* linesIn(stream: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {

@@ -3,8 +3,8 @@
 import type { Client } from '../../client/client.ts';
 import { unreachablePeer } from '../../shell/failure.ts';
 import { linesOf } from '../../client/watch.ts';
+import { skeinCollection } from '../../client/api/collection.ts';
 
-const PATH = '/apis/skein.dev/v1/logs';
 /** The most lines in one page, without and with context lines. */
 const PAGE_LINES = 10_000;
 const PAGE_LINES_WITH_CONTEXT = 1_000;
@@ -56,7 +56,8 @@ async function onePage(
   query: LogQuery,
 ): Promise<{ readonly lines: readonly LogLine[]; readonly end: End }> {
   const pairs = query.map(([name, value]): [string, string] => [name, value]);
-  const path = `${PATH}?${new URLSearchParams(pairs).toString()}`;
+  const logs = skeinCollection(client.json, 'LogLine', 'logs');
+  const path = `${logs.path()}?${new URLSearchParams(pairs).toString()}`;
   const lines: LogLine[] = [];
   for await (const text of linesOf(await client.stream({ path, timeoutMs: SEARCH_TIMEOUT_MS }))) {
     const part = JSON.parse(text) as LogLine | End;

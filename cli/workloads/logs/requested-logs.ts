@@ -1,7 +1,6 @@
-// Reads from the command line which logs are searched or followed.
+// The options that select logs, and the query of a search for them.
 
 import { findNamed } from '../../objects/bare-names.ts';
-import type { Invocation } from '../../shell/command.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { podSelectorOf } from '../../objects/pod-choice.ts';
@@ -24,41 +23,81 @@ const WORKLOADS: readonly string[] = [
   'CronJob',
 ];
 
-/** Flags that only make sense for a search. */
-const SEARCH_FLAGS = ['grep', 'not', 'regexp', 'until', 'node', 'around', 'output'];
+export interface LogOptions {
+  /** NAME, HOST or KIND/NAME. */
+  readonly target?: string | undefined;
+  readonly selector?: string | undefined;
+  readonly isOfAllNamespaces?: boolean;
+  readonly node?: string | undefined;
+  readonly container?: string | undefined;
+  readonly isOfAllContainers?: boolean;
+  readonly follow?: boolean | undefined;
+  readonly previous?: boolean | undefined;
+  readonly timestamps?: boolean | undefined;
+  readonly tailLines?: number | undefined;
+  /** A duration, or for a search also a timestamp. */
+  readonly since?: string | undefined;
+  readonly until?: string | undefined;
+  readonly grep?: readonly string[];
+  readonly not?: readonly string[];
+  readonly regexp?: readonly string[];
+  /** The number of context lines. */
+  readonly around?: string | undefined;
+  readonly output?: string | undefined;
+}
+
+/** Options that only make sense for a search. */
+const SEARCH_OPTIONS = ['grep', 'not', 'regexp', 'until', 'node', 'around', 'output'] as const;
+
+export const isGiven = (option: string | readonly string[] | undefined): boolean =>
+  [option ?? []].flat().length > 0;
+
+/** The query parameters that say where the log of a container begins. Throws a usage error. */
+export function logStart({
+  tailLines,
+  since,
+}: LogOptions): Readonly<Record<string, number | undefined>> {
+  if (since === undefined) return { tailLines };
+  const sinceSeconds = parseSeconds(since);
+  if (sinceSeconds !== undefined && sinceSeconds > 0) return { tailLines, sinceSeconds };
+  throw wrongUsage(`--since ${JSON.stringify(since)} is not a time such as 30s, 5m or 2h.`, 'logs');
+}
 
 const isWorkload = (target: string | undefined): boolean =>
   target?.includes('/') === true && !/^(po|pods?)\//i.test(target);
 
 /** Whether the command searches the logs of all peers, instead of printing one container's log. */
-export function isSearch({ args }: Invocation): boolean {
-  const [target] = args.positionals;
+export function isSearch(options: LogOptions): boolean {
   return (
-    args.isSet('all') === true ||
-    SEARCH_FLAGS.some((flag) => args.texts(flag).length > 0) ||
-    (isWorkload(target) && args.text('since') !== undefined)
+    options.isOfAllNamespaces === true ||
+    SEARCH_OPTIONS.some((name) => isGiven(options[name])) ||
+    (isWorkload(options.target) && options.since !== undefined)
   );
 }
 
 /** Whether a bare name with --since means a workload, all of whose pods are then searched. */
-export async function isWorkloadSince({ args }: Invocation, session: Session): Promise<boolean> {
-  const [name] = args.positionals;
-  if (name === undefined || args.text('since') === undefined || args.isSet('follow') === true)
-    return false;
+export async function isWorkloadSince(
+  session: Session,
+  { target: name, since, follow }: LogOptions,
+): Promise<boolean> {
+  if (name === undefined || since === undefined || follow === true) return false;
   const [named] = await findNamed(session, name, session.namespace).catch(() => []);
   return isWorkload(named?.target);
 }
 
 /** Converts a time flag, if given, to the API's query parameter. Throws a usage error. */
-export function momentOf({ args, command }: Invocation, flag: string): LogQuery {
-  const text = args.text(flag);
+export function momentOf(
+  flag: 'since' | 'until',
+  text: string | undefined,
+  command: string,
+): LogQuery {
   if (text === undefined) return [];
   const isTime = /^\d{4}-/.test(text) && !Number.isNaN(Date.parse(text));
   if (isTime || parseSeconds(text) !== undefined) return [[flag, text]];
   throw wrongUsage(
     `--${flag} ${JSON.stringify(text)} is neither a duration such as 30s, 5m or 2h nor a timestamp such as ` +
       '2026-01-31T14:00:00Z.',
-    command.name,
+    command,
   );
 }
 
@@ -87,31 +126,26 @@ async function chosenPods(target: string, session: Session): Promise<LogQuery> {
   throw wrongUsage(`${target} has no pod selector.`, 'logs');
 }
 
-export async function logQuery(invocation: Invocation, session: Session): Promise<LogQuery> {
-  const { args } = invocation;
-  const [target] = args.positionals;
-  const one = (flag: string, name = flag): LogQuery => {
-    const text = args.text(flag);
-    return text === undefined ? [] : [[name, text]];
-  };
-  const each = (flag: string, name = flag): LogQuery =>
-    args.texts(flag).map((text) => [name, text] as const);
+export async function logQuery(session: Session, options: LogOptions): Promise<LogQuery> {
+  const { target } = options;
+  const parameter = (name: string, values: string | readonly string[] | undefined): LogQuery =>
+    [values ?? []].flat().map((value) => [name, value] as const);
   const pods = target === undefined ? [] : await chosenPods(target, session);
   // Both the Service's selector and the command line's selector must match.
-  const selectors = [...pods, ...one('selector')].filter(([name]) => name === 'selector');
+  const selectors = [...pods, ...parameter('selector', options.selector)]
+    .filter(([name]) => name === 'selector')
+    .map(([, text]) => text);
   return [
-    ...(args.isSet('all') === true ? [] : [['namespace', session.namespace] as const]),
+    ...parameter('namespace', options.isOfAllNamespaces === true ? undefined : session.namespace),
     ...pods.filter(([name]) => name !== 'selector'),
-    ...(selectors.length === 0
-      ? []
-      : [['selector', selectors.map(([, text]) => text).join(',')] as const]),
-    ...one('container'),
-    ...one('node'),
-    ...each('grep', 'contains'),
-    ...each('not'),
-    ...each('regexp'),
-    ...one('around', 'context'),
-    ...momentOf(invocation, 'since'),
-    ...momentOf(invocation, 'until'),
+    ...parameter('selector', selectors.length === 0 ? undefined : selectors.join(',')),
+    ...parameter('container', options.container),
+    ...parameter('node', options.node),
+    ...parameter('contains', options.grep),
+    ...parameter('not', options.not),
+    ...parameter('regexp', options.regexp),
+    ...parameter('context', options.around),
+    ...momentOf('since', options.since, 'logs'),
+    ...momentOf('until', options.until, 'logs'),
   ];
 }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { composeCommands } from '../../../cli/compose/commands/compose.ts';
+import { commands } from '../../../cli/command-table.ts';
 import { fromDockerLine } from '../../../cli/compose/project-flags.ts';
 import { oneOffPod, type OneOff } from '../../../cli/compose/translate/one-off.ts';
 import { runAs, type Ran } from '../api-server.ts';
@@ -21,7 +21,7 @@ describe('a command line of Docker', () => {
     ['-f a.yaml nonsense', '-f a.yaml nonsense'],
   ] as const)
     it(`\`${typed}\` means \`${meant}\``, () => {
-      const words = fromDockerLine(['compose', ...typed.split(' ')], composeCommands);
+      const words = fromDockerLine(['compose', ...typed.split(' ')], commands);
       assert.equal(words.join(' '), `compose ${meant}`);
     });
 });

@@ -1,0 +1,159 @@
+// Deploys a Compose project, or shows what a deployment would do.
+//
+//   lock --> pull and build --> translate with the images --> deployment.ts
+
+import { confirmRemoval } from './checks.ts';
+import { carryOut, showPlan, type PlanRequest, ensureNamespace } from './deployment.ts';
+import { builtServices } from './images.ts';
+import { readKnownImages } from './known-images.ts';
+import {
+  prepareImages,
+  pulledServices,
+  recordedImages,
+  type ImageOptions,
+} from './project-images.ts';
+import { withProjectLock } from './project-lock.ts';
+import type { ProjectObjects, ProjectContext } from './project-objects.ts';
+import { printSummary } from './summary.ts';
+import type { ComposeProject } from '../project.ts';
+import type { Application, KubeObject } from '../translate/context.ts';
+import { manifestsOf } from '../translate/translate.ts';
+import { isForbidden, refused } from '../../shell/failure.ts';
+import { printSpread, spreadNamespace } from '../../zones/spreading.ts';
+import { type PullOptions, withResolution } from './pulling.ts';
+import type { Terminal } from '../../shell/terminal.ts';
+import { checked, draftOf, translatorFor } from './translation.ts';
+
+export interface DeployOptions extends PullOptions, Pick<ImageOptions, 'prefersBuild' | 'builder'> {
+  /** The keys of the services that the user has named. A one-shot service among them runs again. */
+  readonly named: readonly string[];
+  /** Also restarts unchanged services: the named ones, or else all. */
+  readonly recreates: boolean;
+  readonly deletesVolumes: boolean;
+  /** Removes the services that the file no longer has, without asking. */
+  readonly removesOrphans: boolean;
+}
+
+/** Applies `x-skein.survive` before and after the rollout. */
+export interface ProtectionSteps {
+  readonly prepare: (objects: ProjectObjects, app: Application) => Promise<void>;
+  readonly finish: (objects: ProjectObjects, app: Application) => Promise<void>;
+}
+
+async function spreadProject(
+  { objects, terminal }: ProjectContext,
+  app: Application,
+): Promise<void> {
+  if (app.zones.length === 0) return;
+  const placement = await objects.get('Placement', 'placement');
+  if (String(placement?.spec?.['zones']) === String(app.zones)) return;
+  const { client } = objects;
+  await spreadNamespace({ client, terminal }, { namespace: app.namespace, zones: app.zones })
+    .then((outcome) => printSpread(terminal, outcome))
+    .catch((error: unknown) => {
+      if (!isForbidden(error)) throw error;
+      throw refused(
+        `You may not spread namespace ${app.namespace}, as x-skein.zones asks. An administrator can: skein spread ${app.namespace} --over ${app.zones.join()}`,
+      );
+    });
+}
+
+function planRequestOf(
+  { named, recreates, deletesVolumes }: DeployOptions,
+  { services }: Application,
+): PlanRequest {
+  const forced = services.filter(({ key, workload }) =>
+    named.includes(key) ? recreates || workload.kind === 'Job' : recreates && named.length === 0,
+  );
+  return { deletesVolumes, forced: forced.map(({ key }) => key) };
+}
+
+/** Needs no cluster. If `connect` reaches one, services with `build` get the images that they run there. */
+export async function projectManifests(
+  terminal: Terminal,
+  project: ComposeProject,
+  namespace: string,
+  connect: () => Promise<ProjectObjects>,
+): Promise<readonly KubeObject[]> {
+  draftOf(terminal, project, namespace);
+  const built = builtServices(project);
+  const recorded =
+    built.length === 0
+      ? undefined
+      : await connect()
+          .then((objects) => recordedImages(objects, project, true))
+          .catch(() => undefined);
+  const pulled = pulledServices(project);
+  const images = new Map([...(recorded?.images ?? [])].filter(([key]) => !pulled.includes(key)));
+  const objects = manifestsOf(checked(terminal, translatorFor(namespace)({ project, images })));
+  if (built.length > 0)
+    terminal.err(
+      `A dry run builds nothing. To use these manifests elsewhere, push the images of: ${built.join(', ')}.\n`,
+    );
+  return objects;
+}
+
+/** Prints the plan, and builds and changes nothing. */
+export async function previewDeployment(
+  { objects, terminal }: ProjectContext,
+  options: DeployOptions,
+): Promise<void> {
+  const { project, images } = await recordedImages(objects, options.project, options.prefersBuild);
+  const translate = translatorFor(objects.namespace, await objects.owned());
+  const app = checked(terminal, translate({ project, images }));
+  await showPlan(objects, app, planRequestOf(options, app), terminal);
+  const built = builtServices(project);
+  const unknown = pulledServices(project).filter((key) => !images.has(key));
+  if (built.length > 0)
+    terminal.err(
+      `A dry run builds nothing, so it shows no change to the source of: ${built.join(', ')}.\n`,
+    );
+  if (unknown.length > 0)
+    terminal.err(
+      `A dry run pulls nothing, so it does not know the digest and the volumes of the image of: ${unknown.join(', ')}.\n`,
+    );
+}
+
+/** The services' lines of a plan as one line. */
+const summaryOf = (plan: string): string =>
+  plan
+    .trim()
+    .replaceAll(/ +/g, ' ')
+    .replaceAll(/; .*/g, '')
+    .split('\n')
+    .filter((line) => !/^(copy|upload|mount|\w+ volume) /.test(line))
+    .join('; ');
+
+export async function deployProject(
+  { objects: unlocked, terminal }: ProjectContext,
+  options: DeployOptions,
+  protection: ProtectionSteps,
+): Promise<void> {
+  const { project, draft, prefersBuild, builder, timeoutMs } = options;
+  await ensureNamespace(unlocked, draft);
+  // The lock covers the build, because the end of another deployment unloads the images that nothing uses yet.
+  await withProjectLock(unlocked, terminal, async ({ objects, origin, setOrigin }) => {
+    const translate = translatorFor(objects.namespace, await objects.owned());
+    const resolved = await withResolution({ objects, terminal }, options, (resolution) =>
+      prepareImages(resolution, { prefersBuild, builder, translate }),
+    );
+    const app = checked(terminal, translate(resolved));
+    await spreadProject({ objects, terminal }, app);
+    await protection.prepare(objects, app);
+    const { plan, reruns, text } = await showPlan(
+      objects,
+      app,
+      planRequestOf(options, app),
+      terminal,
+    );
+    const { directory } = project;
+    if (!options.removesOrphans) await confirmRemoval(plan, app, { origin, directory }, terminal);
+    const rollout = { objects, app, plan, reruns, terminal, timeoutMs };
+    // A deployment from another folder that fails has replaced nothing, so a second attempt is checked again.
+    setOrigin(origin ?? directory);
+    await carryOut(rollout, await readKnownImages(objects), summaryOf(text));
+    setOrigin(directory);
+    await printSummary(rollout);
+    await protection.finish(objects, app);
+  });
+}
