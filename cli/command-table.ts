@@ -1,4 +1,4 @@
-// All commands, in the order of the help.
+// All commands, grouped by task in the order of the help. What users seldom type comes last.
 
 import {
   composeConfigCommand,
@@ -28,7 +28,7 @@ import { cordonCommand, uncordonCommand } from './machines/commands/cordon.ts';
 import { cpCommand } from './workloads/commands/cp.ts';
 import { createCommands } from './objects/commands/create.ts';
 import { createTokenCommand } from './objects/commands/create-token.ts';
-import { credentialCommands } from './compose/commands/credentials.ts';
+import { credentialCommands, credentialTokenCommand } from './compose/commands/credentials.ts';
 import { dashboardCommand } from './dashboard/commands/dashboard.ts';
 import { dashboardPublishCommand } from './dashboard/commands/dashboard-publish.ts';
 import { deleteCommand } from './objects/commands/delete.ts';
@@ -82,7 +82,7 @@ import { queryCommand } from './workloads/commands/query.ts';
 import { topCommand } from './workloads/commands/top.ts';
 import { joinCommand, upCommand } from './machines/commands/up.ts';
 import { upgradeCommand, upgradeFinishCommand } from './machines/commands/upgrade.ts';
-import { upgradeApplyCommands } from './machines/commands/upgrade-apply.ts';
+import { upgradeApplyCommands, upgradeLocalCommand } from './machines/commands/upgrade-apply.ts';
 import { userInviteCommand, userListCommand, userRemoveCommand } from './access/commands/user.ts';
 import { userOidcCommand } from './access/commands/user-oidc.ts';
 import { versionCommand } from './health/commands/version.ts';
@@ -122,91 +122,6 @@ export const commandGroups: CommandGroups = [
     ],
   ],
   [
-    'Peers',
-    [
-      upCommand,
-      joinCommand,
-      ...machinesCommands,
-      cloudInitCommand,
-      installCommand,
-      uninstallCommand,
-      tokenCreateCommand,
-      tokenListCommand,
-      tokenRevokeCommand,
-      peersCommand,
-      statusCommand,
-      doctorCommand,
-      alertsCommand,
-      alertsRulesCommand,
-      alertsToCommand,
-      alertsAllowCommand,
-      alertsTestCommand,
-      alertsSilenceCommand,
-      alertsUnsilenceCommand,
-      dashboardCommand,
-      dashboardPublishCommand,
-      leaveCommand,
-      peersRemoveCommand,
-      backupCommand,
-      restoreCommand,
-      backupScheduleCommand,
-      protectCommand,
-      volumesCommand,
-      volumesMoveCommand,
-      volumesImportCommand,
-      volumesExportCommand,
-      volumesTrashCommand,
-      volumesUndeleteCommand,
-      volumesPurgeCommand,
-      networkCommand,
-      networkSetCommand,
-      ingressCommand,
-      dnsCommand,
-      dnsAddCommand,
-      dnsRemoveCommand,
-      imagesCommand,
-      imagesSetCommand,
-      imagesLoadCommand,
-      imagesUnloadCommand,
-      authorityRotateCommand,
-      upgradeCommand,
-      ...upgradeApplyCommands,
-      upgradeFinishCommand,
-    ],
-  ],
-  [
-    'Users',
-    [
-      userInviteCommand,
-      userListCommand,
-      userRemoveCommand,
-      userOidcCommand,
-      loginCommand,
-      loginTokenCommand,
-      logoutCommand,
-      certificateListCommand,
-      certificateRevokeCommand,
-    ],
-  ],
-  [
-    'Zones',
-    [
-      zonesCommand,
-      zonesJoinCommand,
-      zonesAllowCommand,
-      zonesGrowCommand,
-      spreadCommand,
-      evacuateCommand,
-      moveCommand,
-      zonesOpenCommand,
-      zonesAcceptCommand,
-      zonesLateCommand,
-      zonesLostCommand,
-      zonesRemoveCommand,
-      zonesRecoverCommand,
-    ],
-  ],
-  [
     'Objects',
     [
       applyCommand,
@@ -219,8 +134,6 @@ export const commandGroups: CommandGroups = [
       patchCommand,
       editCommand,
       waitCommand,
-      eventsCommand,
-      whyCommand,
       explainCommand,
     ],
   ],
@@ -231,6 +144,7 @@ export const commandGroups: CommandGroups = [
       scaleCommand,
       ...rolloutCommands,
       logsCommand,
+      eventsCommand,
       execCommand,
       cpCommand,
       portForwardCommand,
@@ -238,9 +152,118 @@ export const commandGroups: CommandGroups = [
       queryCommand,
     ],
   ],
-  ['Nodes', [cordonCommand, uncordonCommand, drainCommand, rebalanceCommand, evictionCommand]],
-  ['After a loss, on a stopped peer', [recoverCommand, rejoinCommand]],
-  ['Also', [kubeconfigCommand, completionCommand, versionCommand, demoCommand]],
+  ['Images', [imagesCommand, imagesSetCommand, imagesLoadCommand, imagesUnloadCommand]],
+  [
+    'Networks and DNS',
+    [
+      networkCommand,
+      networkSetCommand,
+      ingressCommand,
+      dnsCommand,
+      dnsAddCommand,
+      dnsRemoveCommand,
+    ],
+  ],
+  [
+    'Volumes and backups',
+    [
+      protectCommand,
+      volumesCommand,
+      volumesMoveCommand,
+      volumesImportCommand,
+      volumesExportCommand,
+      volumesTrashCommand,
+      volumesUndeleteCommand,
+      volumesPurgeCommand,
+      backupCommand,
+      backupScheduleCommand,
+      restoreCommand,
+    ],
+  ],
+  [
+    'Health and alerts',
+    [
+      whyCommand,
+      doctorCommand,
+      peersCommand,
+      statusCommand,
+      dashboardCommand,
+      dashboardPublishCommand,
+      alertsCommand,
+      alertsToCommand,
+      alertsTestCommand,
+      alertsRulesCommand,
+      alertsSilenceCommand,
+      alertsUnsilenceCommand,
+      alertsAllowCommand,
+    ],
+  ],
+  [
+    'Machines',
+    [
+      ...machinesCommands,
+      cloudInitCommand,
+      peersRemoveCommand,
+      upgradeCommand,
+      ...upgradeApplyCommands,
+      upgradeFinishCommand,
+      cordonCommand,
+      uncordonCommand,
+      drainCommand,
+      rebalanceCommand,
+      evictionCommand,
+    ],
+  ],
+  [
+    'Zones',
+    [
+      zonesCommand,
+      spreadCommand,
+      moveCommand,
+      evacuateCommand,
+      zonesOpenCommand,
+      zonesLostCommand,
+      zonesJoinCommand,
+      zonesAllowCommand,
+      zonesGrowCommand,
+      zonesAcceptCommand,
+      zonesLateCommand,
+      zonesRemoveCommand,
+      zonesRecoverCommand,
+    ],
+  ],
+  [
+    'Access',
+    [
+      userInviteCommand,
+      userListCommand,
+      userRemoveCommand,
+      userOidcCommand,
+      loginCommand,
+      logoutCommand,
+      kubeconfigCommand,
+      tokenCreateCommand,
+      tokenListCommand,
+      tokenRevokeCommand,
+      certificateListCommand,
+      certificateRevokeCommand,
+      authorityRotateCommand,
+    ],
+  ],
+  ['This program', [demoCommand, versionCommand, completionCommand]],
+  [
+    'On one machine, by hand',
+    [
+      installCommand,
+      uninstallCommand,
+      upCommand,
+      joinCommand,
+      leaveCommand,
+      recoverCommand,
+      rejoinCommand,
+    ],
+  ],
+  ['Called by other commands', [upgradeLocalCommand, loginTokenCommand, credentialTokenCommand]],
 ];
 
 export const commands: readonly Command[] = commandGroups.flatMap(([, all]) => all);

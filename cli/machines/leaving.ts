@@ -1,8 +1,6 @@
 // Makes the responding peer leave its cluster, unless data would stay behind.
 
-import type { Session } from '../client/session.ts';
 import { localClaims } from '../storage/local-data.ts';
-import type { Terminal } from '../shell/terminal.ts';
 import { moveVolumesOff } from '../storage/volume-moves.ts';
 import { refused } from '../shell/failure.ts';
 import type { OperationContext } from '../client/session.ts';

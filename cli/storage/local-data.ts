@@ -1,7 +1,6 @@
 // Finds claims whose data lies on one node only, to warn before that node is drained.
 
 import type { Client } from '../client/client.ts';
-import type { Resources } from '../client/resources.ts';
 import { unlessUnavailable, volumeReports } from './volume-reports.ts';
 import type { Stored } from '../../actors/index.ts';
 import { isForbidden } from '../shell/failure.ts';
@@ -25,10 +24,7 @@ const claimsOf = ({ metadata, spec }: Stored<'Pod'>): readonly string[] =>
  * One indented line for each claim whose data is only on the node, with the node's pods that use it; '' if there is
  * none.
  */
-export async function localClaims(
-  client: Client,
-  node: string,
-): Promise<string> {
+export async function localClaims(client: Client, node: string): Promise<string> {
   try {
     const volumes = await client.api.persistentVolumes.list();
     // Standbys, and the old volumes of moves, are not the only copy.

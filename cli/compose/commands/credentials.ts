@@ -179,7 +179,7 @@ const revoke: Command = {
   },
 };
 
-const token: Command = {
+export const credentialTokenCommand: Command = {
   name: 'credential token',
   summary: "Print the CI job's ID token as an ExecCredential; a credential with --issuer runs this",
   usage: '--audience AUDIENCE',
@@ -188,9 +188,9 @@ const token: Command = {
   run: async ({ args, terminal }) => {
     const audience = args.text('audience');
     if (!audience || args.positionals.length > 0)
-      throw wrongUsage('Specify --audience.', token.name);
+      throw wrongUsage('Specify --audience.', credentialTokenCommand.name);
     terminal.out(`${JSON.stringify(await requestIdToken(terminal.environment, audience))}\n`);
   },
 };
 
-export const credentialCommands: readonly Command[] = [create, list, revoke, token];
+export const credentialCommands: readonly Command[] = [create, list, revoke];

@@ -12,7 +12,6 @@ import { documentOf, formatValue } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { finishProtection, prepareProtection } from '../deploy/protection.ts';
 import {
   type DeployOptions,
   deployProject,
@@ -79,10 +78,7 @@ async function deploy(invocation: Invocation, prefersBuild: boolean): Promise<vo
   };
   const context = { objects: await connectProject(invocation, project.model), terminal };
   if (args.isSet('dry-run') === true) return previewDeployment(context, options);
-  await deployProject(context, options, {
-    prepare: (objects, app) => prepareProtection(invocation, objects, app),
-    finish: (objects, app) => finishProtection(invocation, objects, app, timeoutMs),
-  });
+  await deployProject(await invocation.session(), context, options);
 }
 
 async function undeploy(invocation: Invocation, deletesVolumes: boolean): Promise<void> {

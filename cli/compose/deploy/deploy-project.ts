@@ -23,6 +23,8 @@ import { printSpread, spreadNamespace } from '../../zones/spreading.ts';
 import { type PullOptions, withResolution } from './pulling.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { checked, draftOf, translatorFor } from './translation.ts';
+import type { Session } from '../../client/session.ts';
+import { finishProtection, prepareProtection } from './protection.ts';
 
 export interface DeployOptions extends PullOptions, Pick<ImageOptions, 'prefersBuild' | 'builder'> {
   /** The keys of the services that the user has named. A one-shot service among them runs again. */
@@ -32,12 +34,6 @@ export interface DeployOptions extends PullOptions, Pick<ImageOptions, 'prefersB
   readonly deletesVolumes: boolean;
   /** Removes the services that the file no longer has, without asking. */
   readonly removesOrphans: boolean;
-}
-
-/** Applies `x-skein.survive` before and after the rollout. */
-export interface ProtectionSteps {
-  readonly prepare: (objects: ProjectObjects, app: Application) => Promise<void>;
-  readonly finish: (objects: ProjectObjects, app: Application) => Promise<void>;
 }
 
 async function spreadProject(
@@ -125,9 +121,9 @@ const summaryOf = (plan: string): string =>
     .join('; ');
 
 export async function deployProject(
+  session: Session,
   { objects: unlocked, terminal }: ProjectContext,
   options: DeployOptions,
-  protection: ProtectionSteps,
 ): Promise<void> {
   const { project, draft, prefersBuild, builder, timeoutMs } = options;
   await ensureNamespace(unlocked, draft);
@@ -139,7 +135,7 @@ export async function deployProject(
     );
     const app = checked(terminal, translate(resolved));
     await spreadProject({ objects, terminal }, app);
-    await protection.prepare(objects, app);
+    await prepareProtection({ objects, terminal }, app);
     const { plan, reruns, text } = await showPlan(
       objects,
       app,
@@ -154,6 +150,6 @@ export async function deployProject(
     await carryOut(rollout, await readKnownImages(objects), summaryOf(text));
     setOrigin(directory);
     await printSummary(rollout);
-    await protection.finish(objects, app);
+    await finishProtection(session, { objects, terminal }, app, timeoutMs);
   });
 }

@@ -10,15 +10,13 @@ import {
 import { refused } from '../../shell/failure.ts';
 import { unlessUnavailable, volumeReports } from '../../storage/volume-reports.ts';
 import type { Application } from '../translate/context.ts';
-import type { ProjectObjects } from './project-objects.ts';
+import type { ProjectContext } from './project-objects.ts';
 import type { Session } from '../../client/session.ts';
-import type { Terminal } from '../../shell/terminal.ts';
 import { printProtection } from '../../storage/protection-text.ts';
 
 /** Before the rollout, so that new claims get the goal's class at once. Throws if the cluster cannot meet the goal. */
 export async function prepareProtection(
-  { terminal }: { readonly terminal: Terminal },
-  objects: ProjectObjects,
+  { objects, terminal }: ProjectContext,
   { namespace, survive, claims }: Application,
 ): Promise<void> {
   if (survive === undefined) return;
@@ -53,14 +51,14 @@ function survivalText(namespace: string, reports: readonly VolumeReport[]): stri
 
 /** After the rollout: converts the claims that existed before the goal, and waits until it is met. */
 export async function finishProtection(
-  { terminal, session }: { readonly terminal: Terminal; readonly session: () => Promise<Session> },
-  objects: ProjectObjects,
+  session: Session,
+  { objects, terminal }: ProjectContext,
   { namespace, survive, claims }: Application,
   timeoutMs: number,
 ): Promise<void> {
   if (survive !== undefined) {
     // The project may name another context than the command line.
-    const context = { ...(await session()), client: objects.client, terminal };
+    const context = { ...session, client: objects.client, terminal };
     const protection = await protectNamespace(context, { namespace, survive }, timeoutMs);
     printProtection(terminal, protection, 'table');
     if (protection.survival.isMet) return;

@@ -55,7 +55,7 @@ const cancel: Command = {
   },
 };
 
-const local: Command = {
+export const upgradeLocalCommand: Command = {
   name: 'upgrade local',
   summary: 'Install an executable on this machine, and roll back unless its peer becomes healthy',
   usage: 'FILE',
@@ -77,10 +77,11 @@ const local: Command = {
       await import('../service/supervised-upgrade.ts');
     if (args.isSet('supervise') === true) return superviseUpgrade(dataDirectory, terminal);
     const [file, ...more] = args.positionals;
-    if (file === undefined || more.length > 0) throw wrongUsage('Name one executable.', local.name);
+    if (file === undefined || more.length > 0)
+      throw wrongUsage('Name one executable.', upgradeLocalCommand.name);
     await beginUpgrade(resolve(terminal.directory, file), args.text('id') ?? '', dataDirectory);
     if (args.isSet('detach') !== true) await awaitUpgrade(dataDirectory);
   },
 };
 
-export const upgradeApplyCommands: readonly Command[] = [apply, cancel, local];
+export const upgradeApplyCommands: readonly Command[] = [apply, cancel];

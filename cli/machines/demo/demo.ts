@@ -10,7 +10,7 @@ import { packageText, type Clock } from '../../../runtime/index.ts';
 import { applyManifest, placeManifests } from '../../objects/apply/apply-manifest.ts';
 import { parseManifests } from '../../objects/apply/manifests.ts';
 import { createClient, type Client } from '../../client/client.ts';
-import { asFailure, EXIT, isConflict } from '../../shell/failure.ts';
+import { asFailure, EXIT, alreadyExists } from '../../shell/failure.ts';
 import { discoverResources, fullName } from '../../client/resources.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { waitUntil } from '../../client/watch.ts';

@@ -21,7 +21,6 @@ import { ENVIRONMENT_FILE, saveProxyVariables } from './service-environment.ts';
 import { STATIC_PODS } from './service-flags.ts';
 import { commandText } from './unit.ts';
 import { findingLine } from '../../health/diagnosis.ts';
-import type { Session } from '../../client/session.ts';
 import { fillPendingClaims } from '../../storage/pending-claims.ts';
 
 const NO_PEER: StoredPeer = { id: undefined, choice: undefined, state: 'new' };
@@ -154,7 +153,8 @@ export async function install(
   if (membership.isWitness !== true) await probeNode(membership.name, dataDirectory, terminal);
   const { file, passphrase } = options.restore ?? {};
   if (file !== undefined && passphrase !== undefined && existsSync(`${file}.volumes`)) {
-    await withOwnPeer(dataDirectory, terminal, ({ client }) => fillPendingClaims({ client, terminal }, file, passphrase),
+    await withOwnPeer(dataDirectory, terminal, ({ client }) =>
+      fillPendingClaims({ client, terminal }, file, passphrase),
     );
   }
   terminal.out(STATUS_HINT);
