@@ -22,7 +22,7 @@ describe('a command whose output cannot be written', () => {
   async function run(line: readonly string[], output: 'pipe' | number): Promise<unknown> {
     const child = spawn(process.execPath, [PROGRAM, ...line], {
       env: { SKEIN_KUBECONFIG: join(api.directory, 'kubeconfig') },
-      stdio: ['ignore', output, 'inherit'],
+      stdio: ['ignore', output, 'ignore'],
     });
     child.stdout?.destroy();
     return (await once(child, 'exit'))[0];
