@@ -5,7 +5,7 @@ import { UNIT_FILE } from './service/systemd.ts';
 import { refused } from '../shell/failure.ts';
 import type { Release } from './releases.ts';
 import type { Remote } from './ssh.ts';
-import type { PeerStatus } from '../../actors/index.ts';
+import type { PeerStatusOfAnyRelease } from '../client/api/health-resources.ts';
 
 /** Beside the program, because temporary directories are often mounted with noexec. */
 const UPLOAD = `${PROGRAM}.upload`;
@@ -39,7 +39,7 @@ export interface Inspected {
   readonly digest: string | undefined;
   readonly hasService: boolean;
   /** Undefined unless a peer runs there and responds. */
-  readonly peer: PeerStatus['status'] | undefined;
+  readonly peer: PeerStatusOfAnyRelease['status'] | undefined;
 }
 
 /** Throws for a machine that cannot run the service. */
@@ -67,7 +67,9 @@ export function parseInspection(output: string): Omit<Inspected, 'remote'> {
     architecture,
     digest: facts.get('digest'),
     hasService,
-    peer: status.startsWith('{') ? (JSON.parse(status) as PeerStatus).status : undefined,
+    peer: status.startsWith('{')
+      ? (JSON.parse(status) as PeerStatusOfAnyRelease).status
+      : undefined,
   };
 }
 

@@ -3,7 +3,7 @@
 import type { DomainObject } from '../../actors/index.ts';
 import { formatTable } from '../output/table.ts';
 
-export function domainText({ status: { servers, endpoints = [], names } }: DomainObject): string {
+export function domainText({ status: { servers, endpoints, names } }: DomainObject): string {
   const table = (head: readonly string[], rows: readonly (readonly string[])[]): string[] =>
     rows.length === 0 ? [] : [formatTable([head, ...rows])];
   return [
@@ -29,7 +29,7 @@ export function domainText({ status: { servers, endpoints = [], names } }: Domai
     ),
     ...table(
       ['NAME', 'SOURCE', 'ANSWER'],
-      names.map(({ name, source, addresses = [], excluded }) => {
+      names.map(({ name, source, addresses, excluded }) => {
         const answer = addresses.join(', ') || 'none of its zones has a public endpoint';
         return [name, source, excluded === undefined ? answer : `excluded: ${excluded}`];
       }),

@@ -35,9 +35,7 @@ export async function scheduleBackups(
   spec: BackupScheduleObject['spec'],
 ): Promise<BackupScheduleObject | undefined> {
   if (spec.volumes === true) await assertVolumesLevel(client);
-  const { items: [replaced] = [] } = await client.api.backupSchedules
-    .listing()
-    .catch(() => ({ items: [] }));
+  const [replaced] = await client.api.backupSchedules.list().catch(() => []);
   await client.api.backupSchedules.create({ spec });
   return replaced;
 }

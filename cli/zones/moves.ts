@@ -1,10 +1,11 @@
 // Moves the geo-replicated volumes of a namespace to another zone, and follows the move.
 
 import type { Client } from '../client/client.ts';
-import type { Move, MoveRequest } from '../../actors/index.ts';
+import type { MoveRequest } from '../../actors/index.ts';
 import type { OperationContext } from '../client/session.ts';
 import { progressText } from './move-text.ts';
 import { waitFor } from '../client/waiting.ts';
+import type { MoveOfAnyRelease as Move } from '../client/api/zone-resources.ts';
 
 /** Longer than a zone waits before it sends the volumes back, and long enough for the recovery of a database. */
 const START_TIMEOUT_MS = 300_000;

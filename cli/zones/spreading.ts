@@ -1,10 +1,9 @@
 // Spreads a namespace over several zones: writes its Placement, binds the zones' administrators, and awaits the result.
 
 import type { Api } from '../client/api/api.ts';
-import type { Fields } from '../client/api/collection.ts';
-import type { KindName, ObjectTypes, PlacementSpec, Stored } from '../../actors/index.ts';
+import type { Fields, Collection } from '../client/api/collection.ts';
+import type { PlacementSpec, Stored } from '../../actors/index.ts';
 import type { OperationContext } from '../client/session.ts';
-import type { StoredCollection } from '../client/api/stored-kinds.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { alreadyExists, asFailure, isNotFound, refused } from '../shell/failure.ts';
 import { handOverImages } from '../images/image-handover.ts';
@@ -46,19 +45,18 @@ export interface SpreadOutcome {
 }
 
 /** Updates the object, or creates it. */
-async function put<Kind extends KindName>(
-  collection: StoredCollection<Kind>,
+async function put<T extends { readonly metadata: object }>(
+  collection: Pick<Collection<T>, 'patch' | 'create'>,
   name: string,
-  fields: Fields<Stored<Kind>> & Fields<ObjectTypes[Kind]>,
-): Promise<Stored<Kind>> {
+  fields: Fields<T> & { readonly metadata?: object | null | undefined },
+): Promise<T> {
   try {
     return await collection.patch(name, fields);
   } catch (error) {
     if (!isNotFound(error)) throw error;
   }
-  const { metadata } = fields as { readonly metadata?: object };
   return collection
-    .create({ ...fields, metadata: { ...metadata, name } })
+    .create({ ...fields, metadata: { ...fields.metadata, name } })
     .catch((error: unknown) => {
       if (!alreadyExists(error)) throw error;
       return collection.patch(name, fields);
@@ -89,7 +87,7 @@ async function bindAdministrators(
   zones: readonly string[],
 ): Promise<void> {
   const apiGroup = 'rbac.authorization.k8s.io';
-  await put(api.roleBindings(namespace), 'zone-administrators', {
+  await put<Stored<'RoleBinding'>>(api.roleBindings(namespace), 'zone-administrators', {
     metadata: { annotations: { 'skein.dev/bound-zones': zones.join(',') } },
     roleRef: { apiGroup, kind: 'ClusterRole', name: 'admin' },
     subjects: zones.map((zone) => ({
@@ -113,7 +111,7 @@ function awaitAgreement(
     status: { observedGeneration = 0, conditions = [] } = {},
   }: Placement): boolean =>
     observedGeneration >= generation &&
-    !conditions.some(({ reason = '' }) => TRANSIENT_REASONS.includes(reason));
+    !conditions.some(({ reason }) => TRANSIENT_REASONS.includes(reason));
   return waitFor(
     client,
     terminal.interrupted,
@@ -223,7 +221,7 @@ export async function spreadNamespace(
   const isLeaving = here !== undefined && isDropped(here);
   if (isLeaving) await bind();
   const placed = await inNamespace(api, namespace, () =>
-    put(api.placements(namespace), PLACEMENT, placementFields(options, zones, others)),
+    put<Placement>(api.placements(namespace), PLACEMENT, placementFields(options, zones, others)),
   );
   if (!isLeaving) {
     await throughOutage(client, terminal.interrupted, bind).catch((error: unknown) => {

@@ -2,7 +2,7 @@
 //
 //   show the loss --> ask --> recover the vote if needed --> fail over --> remove the zone --> wait for pods and standbys
 
-import type { Forecast, Move, ZoneObject } from '../../actors/index.ts';
+import type { Forecast, ZoneObject } from '../../actors/index.ts';
 import type { OperationContext } from '../client/session.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { acceptEmptyText, moveText } from './move-text.ts';
@@ -14,6 +14,7 @@ import { formatTable } from '../output/table.ts';
 import { handOverImages } from '../images/image-handover.ts';
 import { ownZoneOf } from '../client/zones/zone-choice.ts';
 import { waitFor } from '../client/waiting.ts';
+import type { MoveOfAnyRelease as Move } from '../client/api/zone-resources.ts';
 
 const POLL_INTERVAL_MS = 500;
 /** A large first transfer goes on after the command has ended. */

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { duplexPair, PassThrough, Writable, type Duplex } from 'node:stream';
+import { duplexPair, PassThrough, Writable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import {
   createPodStreams,
@@ -151,11 +151,11 @@ describe('a link that is cut in the middle', () => {
     });
 
     it('fails a connection, and closes it at the pod', async () => {
-      const [connection, server]: readonly Duplex[] = duplexPair();
-      pod.dial = () => ok(connection!);
-      server!.write('half');
+      const [connection, server] = duplexPair();
+      pod.dial = () => ok(connection);
+      server.write('half');
       const connected = unwrap(await streams.connect(target, 80));
-      await Promise.all([once(connection!, 'close'), assertFails(connected)]);
+      await Promise.all([once(connection, 'close'), assertFails(connected)]);
     });
 
     it('fails a command, and kills it', async () => {

@@ -17,6 +17,8 @@ interface Named {
   readonly metadata: { readonly name: string };
 }
 
+export type MoveOfAnyRelease = WithNewerStatus<Move, 'withoutData'>;
+
 export type EvacuationOfAnyRelease = WithNewerStatus<
   Evacuation,
   'pinned' | 'stops' | 'volumes' | 'keepsMajority'
@@ -34,7 +36,11 @@ export const zoneResources = (send: SendJson) => ({
     { readonly spec: { readonly remove: string } | { readonly recover: true } }
   >(send, 'ZoneChange', 'zonechanges'),
   evacuations: skeinCollection<EvacuationOfAnyRelease>(send, 'Evacuation', 'evacuations'),
-  moves: skeinCollection<Move, Named & { readonly spec: MoveRequest }>(send, 'Move', 'moves'),
+  moves: skeinCollection<MoveOfAnyRelease, Named & { readonly spec: MoveRequest }>(
+    send,
+    'Move',
+    'moves',
+  ),
   acceptances: skeinCollection<Named>(send, 'Acceptance', 'acceptances'),
   lateEdits: skeinCollection<UnreplicatedWrite>(send, 'LateEdit', 'lateedits'),
   growthSettings: skeinCollection<GrowthSettings>(send, 'GrowthSettings', 'growthsettings'),

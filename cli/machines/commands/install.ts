@@ -23,8 +23,13 @@ export const installCommand: Command = {
       throw wrongUsage('--passphrase-file needs --restore FILE.', 'install');
     }
     assertServices('install', terminal);
-    const [{ parseInstallation }, { install }] = await Promise.all([import('../service/install-flags.ts'), import('../service/installation.ts')]);
+    const [{ parseInstallation }, { install }] = await Promise.all([
+      import('../service/install-flags.ts'),
+      import('../service/installation.ts'),
+    ]);
     const { request, merged } = await parseInstallation(args, terminal);
-    await install(terminal, request, (options) => withRestoration({ terminal, args: merged }, options));
+    await install(terminal, request, (options) =>
+      withRestoration({ terminal, args: merged }, options),
+    );
   },
 };

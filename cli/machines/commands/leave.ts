@@ -21,10 +21,13 @@ export const leaveCommand: Command = {
       throw wrongUsage('Specify the peer with --peer: `skein leave --peer NAME`.', 'leave');
     }
     const { client } = await session();
-const name = await leaveCluster({ client, terminal }, {
-      movesVolumes: args.isSet('move-volumes') === true,
-      leavesData: args.isSet('leave-data') === true,
-    });
+    const name = await leaveCluster(
+      { client, terminal },
+      {
+        movesVolumes: args.isSet('move-volumes') === true,
+        leavesData: args.isSet('leave-data') === true,
+      },
+    );
     terminal.out(`${name} left\n`);
   },
 };

@@ -70,8 +70,8 @@ export async function probeNode(
 ): Promise<void> {
   const probe = await withOwnPeer(dataDirectory, terminal, ({ client }) =>
     requestProbe(client, node, terminal.interrupted),
-  ).catch(
-    (error: unknown) => void terminal.out(`The probe could not run: ${asFailure(error).message}\n`),
+  ).catch((error: unknown) =>
+    terminal.out(`The probe could not run: ${asFailure(error).message}\n`),
   );
   if (probe === undefined) return;
   terminal.out(probeText(probe));

@@ -1,7 +1,14 @@
 // `skein create` for namespaces, ResourceQuotas, PodDisruptionBudgets and PriorityClasses.
 
 import { wrongUsage } from '../../shell/failure.ts';
-import { givenFields, listed, neededText, numberOrText, pairsOf, type Maker } from './maker-flags.ts';
+import {
+  givenFields,
+  listed,
+  neededText,
+  numberOrText,
+  pairsOf,
+  type Maker,
+} from './maker-flags.ts';
 
 const namespace: Maker = {
   kind: 'namespace',

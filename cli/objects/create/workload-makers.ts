@@ -3,7 +3,14 @@
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { pathOf } from '../../client/resources.ts';
 import type { ApiObject } from '../../client/watch.ts';
-import { givenFields, neededText, portOf, type Fields, type Maker, type Order } from './maker-flags.ts';
+import {
+  givenFields,
+  neededText,
+  portOf,
+  type Fields,
+  type Maker,
+  type Order,
+} from './maker-flags.ts';
 
 const imageFlag = { value: 'IMAGE', help: 'the image that it runs' };
 

@@ -10,7 +10,6 @@ import { ageText, formatOutline, formatSection, mapText, orNone } from '../../ou
 import { podDescription } from './pod-description.ts';
 import { serviceDescription } from './service-description.ts';
 import { workloadDescription } from './workload-description.ts';
-import type { Node, Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../actors/index.ts';
 
 /** The most events that are shown; the newest ones are kept. */
@@ -72,9 +71,9 @@ async function describeKind(client: Client, object: ApiObject): Promise<Descript
     case 'ReplicaSet':
       return workloadDescription(object);
     case 'Service':
-      return serviceDescription(client, object as object as Service);
+      return serviceDescription(client, object as object);
     case 'Node':
-      return nodeDescription(client, object as object as Node);
+      return nodeDescription(client, object as object);
     default:
       return { facts: [], sections: [anyText(object)] };
   }

@@ -13,7 +13,7 @@ function portText({ name, port, targetPort, nodePort, protocol }: ServicePort): 
 
 function endpointLines(slices: readonly EndpointSlice[]): readonly string[] {
   return slices.flatMap(({ endpoints, ports }) =>
-    (endpoints ?? []).flatMap(({ addresses = [], conditions, nodeName, targetRef }) =>
+    (endpoints ?? []).flatMap(({ addresses, conditions, nodeName, targetRef }) =>
       addresses.map((address) => {
         const all = (ports ?? []).map(({ port }) => port).join(',');
         const state = conditions?.ready === false ? ', not ready' : '';

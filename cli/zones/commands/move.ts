@@ -3,10 +3,10 @@
 import { outputFormat, formatResult } from '../../output/object-output.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
-import type { Move } from '../../../actors/index.ts';
 import { acceptEmptyText, moveText, standbyText } from '../move-text.ts';
 import { awaitWorkloads, followMove, requestMove } from '../moves.ts';
 import { confirmUnless } from '../../shell/confirmation.ts';
+import type { MoveOfAnyRelease as Move } from '../../client/api/zone-resources.ts';
 
 const NAME = 'move';
 async function confirmFailover(

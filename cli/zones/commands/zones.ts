@@ -25,8 +25,8 @@ const row = (zone: ZoneObject, nowMs: number): readonly string[] => {
     status.peers,
     cpuText(status.freeCpuMillis),
     status.price ?? '-',
-    spec.witness === true ? 'witness' : status.votes === true ? 'yes' : '-',
-    status.homeOf?.join(',') || '-',
+    spec.witness === true ? 'witness' : status.votes ? 'yes' : '-',
+    status.homeOf.join(',') || '-',
     status.roundTripMs === undefined ? '-' : `${status.roundTripMs} ms`,
   ].map(cellText);
 };
@@ -42,7 +42,7 @@ export function zonesTable(zones: readonly ZoneObject[], nowMs = Date.now()): st
 
 /** Advice on how the zones can reach the next level of fault tolerance. */
 export function zonesAdvice(zones: readonly ZoneObject[]): string {
-  const voters = zones.filter(({ status }) => status.votes === true).length;
+  const voters = zones.filter(({ status }) => status.votes).length;
   if (zones.some(({ status }) => status.ownZoneRemoved === true)) {
     return 'The other zones no longer accept this zone: it was removed from the federation, or they were reinstalled. skein doctor says how to join again or continue alone.\n';
   }

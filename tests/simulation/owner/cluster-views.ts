@@ -43,8 +43,7 @@ export function createZoneChooser(
     has(zone, `${API}/namespaces/${NAMESPACE}/placements/placement`);
   const isHome = async (zone: string): Promise<boolean> =>
     (await readZones(world, zone)).some(
-      ({ metadata, status }) =>
-        metadata?.name === zone && status?.homeOf?.includes(NAMESPACE) === true,
+      ({ metadata, status }) => metadata.name === zone && status.homeOf.includes(NAMESPACE),
     );
   const hasVolumes = async (zone: string): Promise<boolean> => {
     const { status, body } = await world.get(zone, '/api/v1/persistentvolumes');

@@ -50,9 +50,17 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: 'spread-ends-during-move',
     says: 'a spread ends although its volumes are moving to another zone',
     edits: [
-      ['spreading.js', 'zone === shared.writers?.move?.to ||', ''],
-      ['spreading.js', 'originalsReport.read(records, zone, namespace) !== undefined ||', ''],
-      ['spreading.js', 'shared.writers === undefined', '(shared.writers?.zone ?? self) === self'],
+      ['mirroring/spreading.js', 'zone === shared.writers?.move?.to ||', ''],
+      [
+        'mirroring/spreading.js',
+        'originalsReport.read(records, zone, namespace) !== undefined ||',
+        '',
+      ],
+      [
+        'mirroring/spreading.js',
+        'shared.writers === undefined',
+        '(shared.writers?.zone ?? self) === self',
+      ],
       ['spreading-actor.js', '!sameJson(known, planned)', 'false'],
       ['primary-plan.js', 'isSpreadEnding(facts) &&', 'false &&'],
     ],

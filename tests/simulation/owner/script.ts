@@ -68,7 +68,7 @@ export async function setUp(owner: Owner, { apps, hasGoal }: Setup): Promise<voi
   };
   await laptop.skein(home, `spread ${NAMESPACE}`);
   await waitUntil('all zones vote', async () =>
-    (await readZones(world, home)).every(({ status }) => status?.votes === true),
+    (await readZones(world, home)).every(({ status }) => status.votes),
   );
   if (hasGoal && !(await laptop.skein(home, `protect ${NAMESPACE} --survive zone`)))
     world.fail('setup', 'the goal was refused');

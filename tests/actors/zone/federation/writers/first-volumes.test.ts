@@ -52,10 +52,7 @@ describe('a new primary zone', () => {
       template: {},
       volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claimSpec }],
     };
-    const view = viewOf([
-      GEO_CLASS,
-      { kind: 'StatefulSet', object: { metadata, spec } } as TestObject,
-    ]);
+    const view = viewOf([GEO_CLASS, { kind: 'StatefulSet', object: { metadata, spec } }]);
     const charter = charterWith('c');
     for (const [report, isTaken] of CASES) {
       const records = recordsOf({
