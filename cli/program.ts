@@ -148,7 +148,7 @@ function failWith(terminal: Terminal, error: unknown): number {
 async function runCommand({ command, words }: Found, raw: Terminal): Promise<number> {
   const args = parseArguments(command, words);
   const terminal = escapedTerminal(raw, args.text('output'));
-  if (command.endsWhenUnread === true) raw.endWhenUnread();
+  if (command.outputPolicy !== undefined) raw.setOutputPolicy(command.outputPolicy);
   const mode = zoneModeOf(command.name);
   const open: Invocation['session'] = (context) =>
     openSession(askedBy(command, args, context), terminal, mode);

@@ -2,7 +2,7 @@
 
 import type { Arguments, FlagDefinitions } from './flags.ts';
 import type { Session } from '../client/session.ts';
-import type { Terminal } from './terminal.ts';
+import type { OutputPolicy, Terminal } from './terminal.ts';
 
 /** The arguments of a command's function. */
 export interface Invocation {
@@ -48,8 +48,7 @@ export interface Command {
   readonly flags: FlagDefinitions;
   /** Commands that ask a peer accept --peer, --kubeconfig and --context. */
   readonly asksPeer: boolean;
-  /** The command changes nothing and may print for ever, so it ends when nobody reads its output. */
-  readonly endsWhenUnread?: true;
+  readonly outputPolicy?: OutputPolicy;
   readonly examples?: readonly string[];
   /** Returns the exit code, or nothing for success. Throws failures. */
   readonly run: (invocation: Invocation) => Promise<number | void>;

@@ -1,7 +1,7 @@
 // Connects a command to this process: its streams, its signals, its environment.
 
 import { homedir } from 'node:os';
-import type { Terminal } from './terminal.ts';
+import type { OutputPolicy, Terminal } from './terminal.ts';
 
 /** The exit codes that a shell expects after a signal. */
 const SIGNAL_CODES = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const;
@@ -16,11 +16,11 @@ export function processTerminal(): Terminal {
   for (const signal of Object.keys(SIGNAL_CODES)) process.on(signal, onSignal);
   // If the parent process that started this program with an IPC channel is gone, it can no longer send signals.
   if (process.connected) process.on('disconnect', () => interrupt.abort());
-  let endsWhenUnread = false;
+  let outputPolicy: OutputPolicy = 'finish';
   // The reader of our output may stop early, as in `skein drain m1 | head -1`. That is no reason to stop halfway.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') process.exitCode = 1;
-    if (endsWhenUnread) process.exit();
+    if (error.code !== 'EPIPE' && outputPolicy !== 'ignore') process.exitCode = 1;
+    if (outputPolicy === 'end') process.exit();
   });
   // Errors of standard error cannot be reported anywhere else.
   process.stderr.on('error', () => undefined);
@@ -36,7 +36,7 @@ export function processTerminal(): Terminal {
     isRoot: process.getuid?.() === 0,
     isInteractive: process.stdin.isTTY && process.stdout.isTTY,
     interrupted: interrupt.signal,
-    endWhenUnread: () => (endsWhenUnread = true),
+    setOutputPolicy: (policy) => (outputPolicy = policy),
   };
 }
 

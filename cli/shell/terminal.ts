@@ -2,6 +2,15 @@
 
 import type { CommandPorts } from '../client/command-ports.ts';
 
+/**
+ * What happens when standard output is closed or cannot be written.
+ *
+ * - `finish`, the default: the command finishes its work. It fails afterwards, unless its reader has only stopped early.
+ * - `end`: the program ends at once. Only for commands that change nothing and may print for ever.
+ * - `ignore`: the output is only a log, and does not affect the exit code.
+ */
+export type OutputPolicy = 'finish' | 'end' | 'ignore';
+
 /** The environment of one call of the program. */
 export interface Terminal {
   readonly out: (text: string) => void;
@@ -19,8 +28,7 @@ export interface Terminal {
   readonly isInteractive: boolean;
   /** Aborts when the user wants the command to end (Ctrl-C). */
   readonly interrupted: AbortSignal;
-  /** From now on, the program ends when nobody reads its output. Only for commands that change nothing. */
-  readonly endWhenUnread: () => void;
+  readonly setOutputPolicy: (policy: OutputPolicy) => void;
   /** Default: real time and HTTPS. */
   readonly ports?: CommandPorts;
 }

@@ -75,7 +75,7 @@ export async function runAs(person: Person, line: readonly string[]): Promise<Ra
     isRoot: false,
     isInteractive: person.isInteractive ?? false,
     interrupted: person.interrupted ?? new AbortController().signal,
-    endWhenUnread: () => undefined,
+    setOutputPolicy: () => undefined,
   };
   const code = await runProgram(line, terminal);
   return { code, out: texts[0], err: texts[1] };

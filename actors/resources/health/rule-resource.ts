@@ -35,7 +35,7 @@ function statusOf(records: Records, place: RulePlace): AlertRuleObject['status']
       labels: alert.sample!.labels,
       annotations: alert.sample!.annotations,
       state: isPending(records, alert) ? ('pending' as const) : ('firing' as const),
-      activeAt: timeText(alert.sinceMs)!,
+      activeAt: timeText(alert.sinceMs),
       value: alert.sample!.value,
     }));
   const active = alerts.find(({ state }) => state === 'firing') ?? alerts[0];

@@ -79,7 +79,7 @@ export const composeLogsCommand: Command = {
     timestamps: { short: 't', help: 'with the time of each line' },
   },
   asksPeer: true,
-  endsWhenUnread: true,
+  outputPolicy: 'end',
   examples: ['skein compose logs -f', 'skein compose logs --tail 100 web'],
   run: inProject(async (invocation) => {
     const { args, terminal, project, keys } = invocation;

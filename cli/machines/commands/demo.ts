@@ -18,6 +18,7 @@ export const demoCommand: Command = {
     'api-port': { value: 'N', help: 'first of three API ports (or SKEIN_API_PORT)' },
   },
   asksPeer: false,
+  outputPolicy: 'ignore',
   examples: ['npm start', 'npm start -- --api-port 8443', 'npm start -- --zones 3'],
   run: ({ args, terminal }) => {
     if (args.positionals.length > 0) throw wrongUsage('This command takes only flags.', 'demo');

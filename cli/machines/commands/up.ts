@@ -45,6 +45,7 @@ export const upCommand: Command = {
   usage: '[--join ADDRESS --token TOKEN] [--witness]',
   flags: { ...hostFlags, ...joinFlag, ...restoreFlags },
   asksPeer: false,
+  outputPolicy: 'ignore',
   examples: [
     'skein up',
     'skein up --label topology.kubernetes.io/zone=rack-1 --data ./data',
@@ -66,6 +67,7 @@ export const joinCommand: Command = {
   usage: 'ADDRESS --token TOKEN [--witness]',
   flags: hostFlags,
   asksPeer: false,
+  outputPolicy: 'ignore',
   examples: ['skein join 192.0.2.7 --token-file token', 'skein join peer-1.lan:7460 --token -'],
   run: (invocation) => {
     const [address, ...more] = invocation.args.positionals;

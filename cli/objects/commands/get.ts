@@ -231,7 +231,7 @@ export const getCommand: Command = {
     'no-headers': { help: 'omit the header line' },
   },
   asksPeer: true,
-  endsWhenUnread: true,
+  outputPolicy: 'end',
   examples: [
     'skein get pods -o wide',
     'skein get deploy,svc -A',

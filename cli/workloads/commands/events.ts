@@ -137,7 +137,7 @@ export const eventsCommand: Command = {
     'no-headers': { help: 'omit the header line' },
   },
   asksPeer: true,
-  endsWhenUnread: true,
+  outputPolicy: 'end',
   examples: ['skein events --for deploy/hello --since 24h', 'skein events -A --types Warning -w'],
   run: async (invocation) => {
     const { args, terminal, session } = invocation;

@@ -32,7 +32,7 @@ export const logsCommand: Command = {
     ...namespaceFlag,
   },
   asksPeer: true,
-  endsWhenUnread: true,
+  outputPolicy: 'end',
   examples: [
     'skein logs web-0 -f',
     'skein logs deploy/hello --since 2h',

@@ -92,7 +92,7 @@ export function openLaptop(world: OwnerWorld, home: string): Laptop {
       isRoot: false,
       isInteractive: false,
       interrupted: interrupt.signal,
-      endWhenUnread: () => undefined,
+      setOutputPolicy: () => undefined,
       ports,
     });
     const ctrlC = clock.setTimer(COMMAND_TIMEOUT_MS, () => interrupt.abort());

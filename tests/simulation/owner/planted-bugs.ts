@@ -34,7 +34,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       MIRROR_DELETES_CLAIM,
       ['unreplicated-writes.js', '!recordsDeletions(records) || isRecorded(kv)', 'true'],
     ],
-    seed: 8,
+    seed: 38,
   },
   {
     name: 'incomplete-mirror',
@@ -44,7 +44,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       ['subscriber.js', "isInSync && key.kind !== 'Job'", 'false'],
       ['missing-objects.js', 'isRecorded || isEnding(mirror.object)', 'true'],
     ],
-    seed: 45,
+    seed: 8,
   },
   {
     name: 'spread-ends-during-move',
