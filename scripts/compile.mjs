@@ -43,7 +43,7 @@ async function runPeer() {
     directory: data,
     home: data,
     interrupted: interrupt.signal,
-    goOnUnread: () => undefined,
+    setOutputPolicy: () => undefined,
   };
   const line = [
     'up',
