@@ -11,6 +11,7 @@ import {
 import type { Stored } from '../../kinds/kinds.ts';
 import { isEnding } from '../finalizers.ts';
 import { affinityTo } from './replicated-volumes.ts';
+import type { ObjectView } from '../objects.ts';
 
 export const GEO_CLASS = 'geo-replicated';
 export { GEO_PROVISIONER };
@@ -98,3 +99,16 @@ export const geoVolume = (fields: GeoVolumeFields): PersistentVolume => ({
     nodeAffinity: affinityTo([fields.node]),
   },
 });
+
+/**
+ * Whether an administrator has reserved the volume of a deleted claim for the next claim of its name, by removing the
+ * uid from `claimRef` while a pod still holds the claim.
+ */
+export function isRescued(
+  view: Pick<ObjectView, 'get'>,
+  { metadata, spec }: Stored<'PersistentVolume'>,
+): boolean {
+  const { namespace = '', name = '', uid } = spec?.claimRef ?? {};
+  const claim = view.get('PersistentVolumeClaim', namespace, name);
+  return uid === undefined && claim?.spec?.volumeName === metadata.name && isEnding(claim);
+}

@@ -34,7 +34,11 @@ import { finalizersOf, isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { geoVolumesOf, isReleased } from './volume-plan.ts';
 import { phaseOf, transition, type MoveEvent } from '../../../objects/federation/move-phases.ts';
-import { isStandby, REPLICATION_FINALIZER } from '../../../objects/storage/geo-volumes.ts';
+import {
+  isRescued,
+  isStandby,
+  REPLICATION_FINALIZER,
+} from '../../../objects/storage/geo-volumes.ts';
 import { snapshotName, type VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
 
 /** A standby that is unreachable for this long is replaced. Until then, it can catch up by a delta. */
@@ -69,11 +73,13 @@ const describe = ({ metadata, spec }: Stored<'PersistentVolume'>): ReplicatedCla
   reclaimPolicy: spec?.persistentVolumeReclaimPolicy ?? 'Delete',
 });
 
-/** The uids by which the home zone knows the volume's claim and namespace. None while the volume has no claim here. */
+/** The uids by which the home zone knows the volume's claim and namespace. Unchanged while it has no claim here. */
 function homeUidsOf(
   { view, records, namespace }: PrimaryFacts,
-  { metadata, spec }: Stored<'PersistentVolume'>,
+  volume: Stored<'PersistentVolume'>,
 ): Pick<ReplicatedClaim, 'claimUid' | 'namespaceUid'> {
+  if (isRescued(view, volume)) return { claimUid: undefined, namespaceUid: undefined };
+  const { metadata, spec } = volume;
   const name = spec?.claimRef?.name ?? '';
   const claim = view.get('PersistentVolumeClaim', namespace, name);
   const parent = view.get('Namespace', '', namespace);

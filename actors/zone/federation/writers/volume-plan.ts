@@ -36,6 +36,7 @@ import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { writesToGeoVolume } from '../../../objects/pod-admission/volume-writer.ts';
 import type { VolumeStatus } from '../../../objects/storage/geo-protocol.ts';
 import {
+  isRescued,
   geoVolume,
   isDroppedStandby,
   isGeoVolume,
@@ -230,6 +231,7 @@ function existingVolume(
   const isOrphaned =
     isPrimary &&
     claimRef.uid === undefined &&
+    !isRescued(view, volume) &&
     isOfDeletedClaim(records, { namespace, name: claimRef.name ?? '' }, claim);
   // The claim was deleted before this zone took over. With a uid that no claim has, the volume is released like any other.
   if (isOrphaned) {
