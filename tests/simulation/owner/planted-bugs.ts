@@ -64,6 +64,6 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       ['spreading-actor.js', '!sameJson(known, planned)', 'false'],
       ['primary-plan.js', 'isSpreadEnding(facts) &&', 'false &&'],
     ],
-    seed: 549,
+    seed: 129,
   },
 ];
