@@ -14,6 +14,7 @@ import { promote } from './geo-access.ts';
 import type { OfferedSnapshot } from './snapshot-transfer.ts';
 import { hasLostClaim, isInUse, replicationOf } from './volume-replication.ts';
 import type { GeoDependencies, LocalVolume } from './volume-replication.ts';
+import { isRestorePending } from '../../../objects/storage/pending-restore.ts';
 
 /** Calls must not overlap. */
 export interface PrimaryVolume {
@@ -52,6 +53,11 @@ export function createPrimaryVolume(deps: GeoDependencies, volume: LocalVolume):
       !standbysOf(writers).includes(zone)
     )
       return failed(new SkeinError('conflict', `volume ${id} is not replicated to zone ${zone}`));
+    // After a failover to such a snapshot, the pods would start on empty or partial data.
+    if (isRestorePending(deps.view.get('PersistentVolumeClaim', volume.namespace, volume.claim)))
+      return failed(
+        new SkeinError('conflict', `claim ${volume.claim} waits for its data from a backup`),
+      );
     // Decided before the snapshot is taken: under this charter, no pod can mount the volume again.
     const { stoppedAt } = writers.move ?? {};
     const isFinal =

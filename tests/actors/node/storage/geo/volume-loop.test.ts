@@ -14,11 +14,15 @@ import { createSimulatedSnapshotHost } from '../../../../simulation/simulated-sn
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { testCharter } from '../../../objects/stored-values.ts';
 import { viewOf } from '../../../objects/view-of.ts';
+import { withPendingRestore } from '../../../../../actors/objects/storage/pending-restore.ts';
 
 const VOLUME = { id: 'v', namespace: 'shop', claim: 'data' };
 
 /** Zone a is the primary, and b the standby. Both begin with a tree of term 0. */
-async function openPair(promoted?: ReplicatedClaim['promoted']) {
+async function openPair(
+  promoted?: ReplicatedClaim['promoted'],
+  objects: Parameters<typeof viewOf>[0] = [],
+) {
   const simulation = createSimulation(1);
   const pass = (ms: number) => simulation.run({ untilMs: simulation.nowMs() + ms });
   const claims = {
@@ -53,7 +57,7 @@ async function openPair(promoted?: ReplicatedClaim['promoted']) {
       node: zone,
       volumes,
       store,
-      view: viewOf([]),
+      view: viewOf(objects),
       federation: { open },
       isClaimUsed: () => Promise.resolve(false),
       proof: () => ({ fence: undefined, isLeaseHeld: false }),
@@ -91,6 +95,17 @@ describe('the snapshot that a standby has', () => {
     primary.host.faults.brokenSends = 0;
     await pass(30_000);
     deepEqual(await haveFirst(), [false, false]);
+  });
+
+  it('is never of a volume that a restore has yet to fill', async () => {
+    const object = withPendingRestore({
+      metadata: { namespace: 'shop', name: 'data', annotations: {} },
+    });
+    const { standby, pass } = await openPair(undefined, [
+      { kind: 'PersistentVolumeClaim', object },
+    ]);
+    await pass(30_000);
+    deepEqual((await standby.stored()).snapshots, []);
   });
 });
 
