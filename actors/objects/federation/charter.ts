@@ -39,6 +39,11 @@ export interface SpreadNamespace {
   /** The zones that will leave once other zones run their replicas. */
   readonly leaving?: readonly string[];
   readonly writers?: PrimaryRecord;
+  /**
+   * The last volumes that left the primary record after a takeover, with the zone that had them then. Releases up to
+   * 0.4.0 neither set nor keep it.
+   */
+  readonly endedVolumes?: readonly { readonly id: string; readonly zone: string }[];
 }
 
 /** Where a namespace's geo-replicated volumes are written. `primary-record.ts` interprets it. */

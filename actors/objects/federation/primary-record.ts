@@ -3,8 +3,8 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ObjectKey, Stored } from '../../kinds/kinds.ts';
 import { termOf } from '../storage/geo-protocol.ts';
-import { charterOf, ownZone } from './charter.ts';
-import type { Charter, ReplicatedClaim, PrimaryRecord } from './charter.ts';
+import { charterOf, ownZone, spreadOf } from './charter.ts';
+import type { Charter, ReplicatedClaim, PrimaryRecord, SpreadNamespace } from './charter.ts';
 import { areWritersStopped } from './move-phases.ts';
 
 type Records = Pick<StoreView, 'get'>;
@@ -75,15 +75,46 @@ export const writtenClaims = ({ spec }: Stored<'Pod'>, primary: PrimaryRecord): 
       : [],
   );
 
+const ENDED_VOLUMES_LIMIT = 16;
+
+/** Only a volume that was taken over can have an outdated primary in another zone. */
+function endedVolumesAfter(
+  { writers: before, endedVolumes = [] }: SpreadNamespace,
+  primary: PrimaryRecord | undefined,
+): NonNullable<SpreadNamespace['endedVolumes']> {
+  const listed = new Set(Object.values(primary?.claims ?? {}).map(({ id }) => id));
+  const takenOver = Object.values(before?.claims ?? {}).flatMap(({ id, promoted }) =>
+    before === undefined || promoted === undefined ? [] : { id, zone: before.zone },
+  );
+  return [...takenOver, ...endedVolumes]
+    .filter(({ id }) => !listed.has(id))
+    .slice(0, ENDED_VOLUMES_LIMIT);
+}
+
 /** The charter with this record, or without one. */
 export function withPrimary(
   charter: Charter,
   namespace: string,
   primary: PrimaryRecord | undefined,
 ): Charter {
-  const { writers: _before, ...shared } = charter.namespaces[namespace]!;
-  const next = primary === undefined ? shared : { ...shared, writers: primary };
+  const before = charter.namespaces[namespace]!;
+  const { writers: _writers, endedVolumes: _ended, ...shared } = before;
+  const endedVolumes = endedVolumesAfter(before, primary);
+  const next = {
+    ...shared,
+    ...(primary !== undefined && { writers: primary }),
+    ...(endedVolumes.length > 0 && { endedVolumes }),
+  };
   return { ...charter, namespaces: { ...charter.namespaces, [namespace]: next } };
+}
+
+/**
+ * The other zone in which the volume was last written, and then deleted. This zone has missed both the takeover and
+ * the deletion, so its data is outdated.
+ */
+export function zoneThatEnded(records: Records, namespace: string, id: string): string | undefined {
+  const { endedVolumes = [], self } = spreadOf(records, namespace) ?? {};
+  return endedVolumes.find((volume) => volume.id === id && volume.zone !== self)?.zone;
 }
 
 /** The terms of a volume's trees that a takeover has superseded, and that may have unreplicated writes. */

@@ -81,4 +81,14 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
       '1 files: off office 120; wait 15; erase files; unspread; wait 5; spread aws,office,paris; wait end+15; undelete files',
     found: 'a zone that misses the end of a spread keeps the objects that were deleted before',
   },
+  {
+    sequence:
+      '40301 files goal: evacuate paris @office; wait 10; open paris @paris; off writer 120; wait end-1; off aws-p01 20; wait 3; restart files @office &; wait 1; evacuate writer @office; wait stop; open writer; wait stop; erase files @office; wait stop; evacuate writer &; wait stop; open writer @paris; wait 1; erase files; wait 0.3; spread paris,aws; wait 3; undelete files @aws',
+    found: 'a former primary zone starts the deleted workload on its outdated volume',
+  },
+  {
+    sequence:
+      '40251 files goal: isolate writer-machine 50; isolate writer-machine 5; wait end-1; wait 3; spread aws,office,paris; wait 3; erase files; wait 15; unspread @paris; wait 15',
+    found: 'a late deletion takes the claim from under a workload that has failed over',
+  },
 ];

@@ -13,6 +13,7 @@ import {
   REPLACES_VOLUME,
   replicatedClaim,
   writeRefusal,
+  zoneThatEnded,
 } from '../../../objects/federation/primary-record.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { writesToMovableVolume } from '../../../objects/pod-admission/volume-writer.ts';
@@ -30,9 +31,12 @@ export function mountRefusal(
   { pod, claim, volume, isReadOnly }: RequestedVolume,
 ): string | undefined {
   const { namespace = '', name = '' } = claim?.metadata ?? {};
+  const about = `persistentvolumeclaim "${name}"`;
+  const endedIn = zoneThatEnded(records, namespace, volume?.metadata.name ?? '');
+  if (endedIn !== undefined)
+    return `${about} has outdated data: zone ${endedIn} took its volume over, and has deleted it since`;
   const primary = primaryOf(records, namespace);
   if (primary === undefined || isAuxiliaryClaim(claim)) return undefined;
-  const about = `persistentvolumeclaim "${name}"`;
   const refusal = writeRefusal(records, primary);
   if (refusal !== undefined) return `${about} ${refusal}`;
   const id = replicatedClaim(primary, name)?.id;

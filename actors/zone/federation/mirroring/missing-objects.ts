@@ -22,7 +22,7 @@ import { readOrigin, runsElsewhere } from '../../../objects/federation/mirror-or
 import type { MirrorOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { cronJobOf, namespaceOf, RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
 import { primaryOf, replicatedClaim } from '../../../objects/federation/primary-record.ts';
-import { templateClaims } from '../../../objects/federation/template-claims.ts';
+import { isMountedByWorkload } from '../../../objects/federation/template-claims.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { isGeoVolume, isStandby } from '../../../objects/storage/geo-volumes.ts';
@@ -125,12 +125,7 @@ function mayRestore(facts: MirrorFacts, mirror: Mirror): boolean {
   const isPrimary = primary?.zone === ownZone(records);
   if (deleted === undefined && !isPrimary && primary?.zone !== home) return false;
   if (isInherited(mirror, home)) return true;
-  const workloads = [
-    ...view.list('Deployment', key.namespace),
-    ...view.list('StatefulSet', key.namespace),
-  ];
-  const isMounted = workloads.some((workload) => templateClaims(workload).includes(key.name));
-  return isListed && isPrimary && isMounted;
+  return isListed && isPrimary && isMountedByWorkload(view, key);
 }
 
 /** Stores that these uids were deleted, and that the object with the uid `living` was not. */

@@ -151,7 +151,7 @@ export function spreadIn(
   const { [namespace]: known, ...others } = charter.namespaces;
   if (spread.type === 'end') return { ...charter, namespaces: others };
   if (spread.type !== 'share') return charter;
-  const { home, term, since, writers }: SpreadNamespace = known ?? {
+  const { home, term, since, writers, endedVolumes }: SpreadNamespace = known ?? {
     home: self,
     term: charter.version + 1,
     since: charter.version + 1,
@@ -165,6 +165,7 @@ export function spreadIn(
     ...zones,
     ...leaving,
     ...(writers && { writers }),
+    ...(endedVolumes && { endedVolumes }),
   };
   return { ...charter, namespaces: { ...others, [namespace]: shared } };
 }

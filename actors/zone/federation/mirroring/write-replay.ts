@@ -16,6 +16,7 @@ import type {
   Stored,
 } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
+import { ownZone } from '../../../objects/federation/charter.ts';
 import { CLAIM_ZONES, zonesWithVolume } from '../../../objects/federation/claim-zones.ts';
 import { assignmentId, ORIGINAL_UID } from '../../../objects/federation/job-assignments.ts';
 import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
@@ -26,6 +27,7 @@ import {
 } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { primaryOf, replicatedClaim } from '../../../objects/federation/primary-record.ts';
+import { isMountedByWorkload } from '../../../objects/federation/template-claims.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import type { Change } from './change-stream.ts';
@@ -201,13 +203,26 @@ function replayedJob(job: Job): Job {
   return { ...job, metadata: { ...job.metadata, annotations }, spec };
 }
 
+/** The other zone in which a workload writes to this replicated claim. Its data has changed, although its object has not. */
+function zoneThatUses(view: ObjectView, records: StoreView, claim: ObjectKey): string | undefined {
+  const primary = primaryOf(records, claim.namespace);
+  if (replicatedClaim(primary, claim.name) === undefined) return undefined;
+  if (primary?.zone === ownZone(records) || !isMountedByWorkload(view, claim)) return undefined;
+  return primary?.zone;
+}
+
 function planChange({ view, records, at, key, edit }: Replay): PlannedWrite {
   const { home, revisions } = edit;
   const present: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
   const origin = readOrigin(records, at);
   if (present === undefined || origin === undefined) return `${home} has deleted it`;
-  if (key.kind === 'PersistentVolumeClaim' && edit.after === undefined && !edit.isRecorded)
-    return 'nothing shows that a user deleted the claim: if you did, delete it again';
+  if (key.kind === 'PersistentVolumeClaim' && edit.after === undefined) {
+    if (!edit.isRecorded)
+      return 'nothing shows that a user deleted the claim: if you did, delete it again';
+    const user = zoneThatUses(view, records, key);
+    if (user !== undefined)
+      return `zone ${user} has gone on using the claim: to give up its data, delete it again`;
+  }
   const [before, after] = (['before', 'after'] as const).map((side) => {
     if (key.kind !== 'Secret' || edit[side] === undefined) return edit[side];
     const kv = revisions && rangeAt(records, at, revisions[side])?.get(at);

@@ -29,6 +29,7 @@ import {
   EMPTY_ACCEPTED,
   primaryIn,
   REPLACES_VOLUME,
+  zoneThatEnded,
 } from '../../../objects/federation/primary-record.ts';
 import { finalizersOf, isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -107,7 +108,10 @@ function claimsOf(facts: PrimaryFacts, listed: PrimaryRecord['claims']): Primary
     zones.every(({ report }) => (report?.level ?? 0) >= levelWith('partial-failover'));
   const isAddition = (name: string): boolean =>
     mayBeLeftBehind && Object.keys(listed).length > 0 && !Object.hasOwn(listed, name);
-  const volumes = geoVolumesOf(view, namespace).filter((volume) => !isStandby(volume));
+  const volumes = geoVolumesOf(view, namespace).filter(
+    (volume) =>
+      !isStandby(volume) && zoneThatEnded(records, namespace, volume.metadata.name) === undefined,
+  );
   for (const volume of volumes.toSorted((a, b) => Number(isReleased(b)) - Number(isReleased(a)))) {
     const name = volume.spec?.claimRef?.name ?? '';
     const { annotations } = view.get('PersistentVolumeClaim', namespace, name)?.metadata ?? {};
