@@ -12,6 +12,19 @@ const isOnlyOn = ({ spec }: Stored<'PersistentVolume'>, node: string): boolean =
     matchExpressions.some(({ key, values }) => key === HOSTNAME && values?.join() === node),
   );
 
+/** A volume outlives its deleted claim for a moment. `claims` is undefined if the user may not list them. */
+function isGivenUp(
+  { spec }: Stored<'PersistentVolume'>,
+  claims: readonly Stored<'PersistentVolumeClaim'>[] | undefined,
+): boolean {
+  const uid = spec?.claimRef?.uid;
+  if (claims === undefined || uid === undefined) return false;
+  return (
+    spec?.persistentVolumeReclaimPolicy === 'Delete' &&
+    !claims.some(({ metadata }) => metadata.uid === uid)
+  );
+}
+
 /** The pod's claims, each as `NAMESPACE/NAME`. */
 const claimsOf = ({ metadata, spec }: Stored<'Pod'>): readonly string[] =>
   (spec?.volumes ?? []).flatMap((volume) => {
@@ -34,9 +47,10 @@ export async function localClaims(client: Client, node: string): Promise<string>
           (status.oldVolumeOf ?? status.newVolumeOf ?? status.otherZone) !== undefined,
       )
       .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
+    const existing = await unlessUnavailable(client.api.persistentVolumeClaims('').list());
     const claims = volumes
       .filter(({ metadata }) => metadata.annotations?.['skein.dev/standby'] === undefined)
-      .filter((volume) => isOnlyOn(volume, node))
+      .filter((volume) => isOnlyOn(volume, node) && !isGivenUp(volume, existing))
       .flatMap(({ spec }) => spec?.claimRef ?? [])
       .map(({ namespace, name }) => `${namespace}/${name}`)
       .filter((claim) => !copies.includes(claim));
