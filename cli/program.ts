@@ -27,12 +27,19 @@ const isCalled = ({ name, aliases = [] }: Command, words: string): boolean =>
   name === words || aliases.includes(words);
 
 /** The longest matching name counts: `rollout status` before `rollout`. */
-function findCommand(line: readonly string[], terminal: Terminal): Found {
+function matchCommand(line: readonly string[]): Found | undefined {
   for (const length of [2, 1]) {
     const name = line.slice(0, length).join(' ');
-    const command = commands.find((one) => isCalled(one, name));
+    const command = commands.find((candidate) => isCalled(candidate, name));
     if (command !== undefined) return { command, words: line.slice(length) };
   }
+  return undefined;
+}
+
+/** Throws advice if there is no such command. */
+function findCommand(line: readonly string[], terminal: Terminal): Found {
+  const found = matchCommand(line);
+  if (found !== undefined) return found;
   const [word = ''] = line;
   const other = kubectlLine(line, terminal);
   if (other !== undefined) {
@@ -54,9 +61,7 @@ function findCommand(line: readonly string[], terminal: Terminal): Found {
 
 /** The help of a command, of the commands that begin with a word, or else of the program. */
 function helpAbout(words: readonly string[]): string {
-  const command =
-    commands.find((one) => isCalled(one, words.slice(0, 2).join(' '))) ??
-    commands.find((one) => isCalled(one, words[0] ?? ''));
+  const { command } = matchCommand(words) ?? {};
   const verbs = commands.filter(({ name }) => name.startsWith(`${words[0]} `));
   if (command !== undefined) {
     const others = command.name === words[0] ? verbs.map(({ name }) => `  skein ${name}\n`) : [];
@@ -77,13 +82,19 @@ function helpAbout(words: readonly string[]): string {
 }
 
 /** Flags before the command belong to the command: `skein --peer X get pods`. */
-function commandFirst(line: readonly string[]): readonly string[] {
+function commandFirst(typed: readonly string[]): readonly string[] {
+  const at = leadingLength(typed);
+  const line = [...typed.slice(0, at), ...fromDockerLine(typed.slice(at), commands)];
   const index = leadingLength(line);
   const pair = line.slice(index, index + 2).join(' ');
   const isTwoWords = commands.some((command) => isCalled(command, pair));
   const end = index + (isTwoWords ? 2 : 1);
   return [...line.slice(index, end), ...line.slice(0, index), ...line.slice(end)];
 }
+
+/** The command that a line runs. */
+export const commandNamedIn = (line: readonly string[]): Command | undefined =>
+  matchCommand(commandFirst(line))?.command;
 
 const isHelp = (words: readonly string[]): boolean => {
   const end = words.indexOf('--');
@@ -176,11 +187,7 @@ export async function runProgram(line: readonly string[], terminal: Terminal): P
       terminal.out(`skein ${VERSION}\n`);
       return EXIT.done;
     }
-    const at = leadingLength(line);
-    const ordered = commandFirst([
-      ...line.slice(0, at),
-      ...fromDockerLine(line.slice(at), commands),
-    ]);
+    const ordered = commandFirst(line);
     if (first === undefined) {
       terminal.out(shortHelp(commands));
       return EXIT.usage;

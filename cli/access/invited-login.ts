@@ -7,7 +7,7 @@ import { createClient } from '../client/client.ts';
 import { federationContexts, type FederationContexts } from '../client/zones/zone-contexts.ts';
 import type { PeerAccess } from '../client/kubeconfig/kubeconfig.ts';
 import { askOnce, type OpenedLink, withPeer } from './sign-in-link.ts';
-import type { Grant, LoginStatus } from '../../actors/index.ts';
+import { createLoginCertificate, type Grant, type LoginStatus } from '../../actors/index.ts';
 
 const roleText = ({ role, namespace }: Grant): string =>
   `the role ${role} in ${namespace === '' ? 'the whole cluster' : `namespace ${namespace}`}`;
@@ -44,7 +44,6 @@ export async function redeemInvitation(
     const current = { ...base, token: await redeemForToken(entry, invitation) };
     return { who, current, contexts: [current] };
   }
-  const { createLoginCertificate } = await import('../../actors/index.ts');
   const keys = await createLoginCertificate(offer.user);
   await createLogin(entry, invitation, { certificate: keys.certificate });
   const current = { ...first, ...keys };

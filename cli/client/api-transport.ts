@@ -1,6 +1,7 @@
-// The transport port of the API client: sends one request to one peer.
+// The transport port of the API client: sends a request to one peer, or opens a stream to it.
 
 import type { IncomingMessage } from 'node:http';
+import type { WebSocket } from 'ws';
 import { withInt64Bounds } from '../../runtime/index.ts';
 import type { PeerAccess } from './kubeconfig/kubeconfig-file.ts';
 
@@ -29,6 +30,14 @@ export interface Request {
   readonly isQuiet?: boolean;
 }
 
+export interface SocketRequest {
+  /** The path with its query. */
+  readonly path: string;
+  readonly protocol: string;
+  /** For the handshake. Default: five seconds. */
+  readonly timeoutMs?: number;
+}
+
 export interface SendOptions {
   /** Whether another peer can be tried when this peer is slow. */
   readonly hasNext: boolean;
@@ -44,6 +53,8 @@ export interface ApiTransport {
     request: Request,
     options: SendOptions,
   ) => Promise<IncomingMessage>;
+  /** For exec, attach and port forwarding. The caller closes the socket. */
+  readonly openSocket: (peer: PeerAccess, request: SocketRequest) => WebSocket;
   readonly close: () => void;
 }
 

@@ -1,15 +1,20 @@
 // The API client for peers: requests, streams and watches. It fails over to the next peer if a peer is unreachable.
 
 import type { IncomingMessage } from 'node:http';
-import type { Clock, Timer } from '../../runtime/index.ts';
+import type { WebSocket } from 'ws';
+import type { Clock, Random, Timer } from '../../runtime/index.ts';
 import { CommandFailure, EXIT, unreachablePeer } from '../shell/failure.ts';
 import type { PeerAccess } from './kubeconfig/kubeconfig.ts';
-import { ConnectionFailure, RESPONSE_TIMEOUT_MS, type Request } from './api-transport.ts';
+import {
+  ConnectionFailure,
+  RESPONSE_TIMEOUT_MS,
+  type Request,
+  type SocketRequest,
+} from './api-transport.ts';
 import { delay, SYSTEM_PORTS, type CommandPorts } from './command-ports.ts';
 import { type Api, createApi } from './api/api.ts';
 
-export { headersOf, type Request } from './api-transport.ts';
-export { tlsOf } from './https-transport.ts';
+export type { Request } from './api-transport.ts';
 
 /** How often a request is repeated that an overloaded peer has refused, and the pause before that. */
 const OVERLOAD_RETRIES = 5;
@@ -27,12 +32,15 @@ export interface Client {
   readonly stream: (request: Request, signal?: AbortSignal) => Promise<IncomingMessage>;
   /** Returns the response whatever its status, for callers that proxy it. Throws only if no peer responds. */
   readonly answer: (request: Request, signal?: AbortSignal) => Promise<IncomingMessage>;
+  /** Opens a WebSocket to the current peer. It does not fail over. */
+  readonly openSocket: (request: SocketRequest) => WebSocket;
   /** The peer that responded last, or else the peer that is tried first. */
   readonly peer: () => PeerAccess;
   /** Prints a sentence to standard error. A session prints each sentence once. */
   readonly note: (sentence: string) => void;
   /** The clock by which callers wait for the peer. */
   readonly clock: Clock;
+  readonly random: Random;
   readonly close: () => void;
 }
 
@@ -44,7 +52,7 @@ export interface ClientOptions {
   readonly note: (sentence: string) => void;
   /** Sees every response before its body is read, and may throw. */
   readonly onResponse?: (response: IncomingMessage) => void;
-  /** Default: real time and HTTPS. */
+  /** Default: those of this computer. */
   readonly ports?: CommandPorts | undefined;
 }
 
@@ -138,7 +146,7 @@ export const withApi = (client: Omit<Client, 'api'>): Client => ({
 
 /** Connects only when needed, and keeps connections for later requests until `close`. */
 export function createClient(options: ClientOptions): Client {
-  const { clock, createTransport } = options.ports ?? SYSTEM_PORTS;
+  const { clock, random, createTransport } = options.ports ?? SYSTEM_PORTS;
   const transport = createTransport();
   let order = [...options.peers];
 
@@ -238,9 +246,11 @@ export function createClient(options: ClientOptions): Client {
     },
     stream: open,
     answer: requestStream,
+    openSocket: (request) => transport.openSocket(order[0]!, request),
     peer: () => order[0]!,
     note: options.note,
     clock,
+    random,
     close: transport.close,
   });
 }

@@ -1,20 +1,26 @@
-// The ports of a command: time, requests to peers, and modules that load on demand. The simulator replaces them.
+// The ports of a command: time, randomness, and the requests and streams to peers. The simulator replaces them.
+// Features add the ports of their own programs: see `SshPorts` and `BuilderPorts`.
 
-import { createSystemClock, type Clock } from '../../runtime/index.ts';
+import {
+  createSystemClock,
+  createSystemRandom,
+  type Clock,
+  type Random,
+} from '../../runtime/index.ts';
 import type { ApiTransport } from './api-transport.ts';
 import { createHttpsTransport } from './https-transport.ts';
 
 export interface CommandPorts {
   readonly clock: Clock;
+  /** For the names of temporary objects. Secrets come from `node:crypto`. */
+  readonly random: Random;
   readonly createTransport: () => ApiTransport;
-  /** Awaits an `import()`. Loading a module takes real time, during which virtual time must stand still. */
-  readonly loadModule: <T>(importing: Promise<T>) => Promise<T>;
 }
 
 export const SYSTEM_PORTS: CommandPorts = {
   clock: createSystemClock(),
+  random: createSystemRandom(),
   createTransport: createHttpsTransport,
-  loadModule: (importing) => importing,
 };
 
 /** The ports of a terminal. */

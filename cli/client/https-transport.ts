@@ -2,6 +2,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import { Agent, request as httpsRequest } from 'node:https';
+import { WebSocket } from 'ws';
 import { trusting } from '../../runtime/index.ts';
 import { checkFolderServer } from './kubeconfig/folder-kubeconfig.ts';
 import type { PeerAccess } from './kubeconfig/kubeconfig-file.ts';
@@ -9,11 +10,15 @@ import {
   CONNECT_TIMEOUT_MS,
   ConnectionFailure,
   encodeRequest,
+  headersOf,
   RESPONSE_TIMEOUT_MS,
   type ApiTransport,
   type Request,
   type SendOptions,
+  type SocketRequest,
 } from './api-transport.ts';
+
+const HANDSHAKE_TIMEOUT_MS = 5_000;
 
 /** The TLS options, for requests and for WebSockets. Throws for a server that this access must not be used with. */
 export function tlsOf(peer: PeerAccess): Record<string, unknown> {
@@ -92,6 +97,17 @@ function send(
   });
 }
 
+const openSocket = (
+  peer: PeerAccess,
+  { path, protocol, timeoutMs = HANDSHAKE_TIMEOUT_MS }: SocketRequest,
+): WebSocket =>
+  new WebSocket(`${peer.server.replace(/^http/, 'ws')}${path}`, [protocol], {
+    ...tlsOf(peer),
+    headers: headersOf(peer),
+    handshakeTimeout: timeoutMs,
+    perMessageDeflate: false,
+  });
+
 export function createHttpsTransport(): ApiTransport {
   const agents = new Map<PeerAccess, Agent>();
   const agentOf = (peer: PeerAccess): Agent => {
@@ -101,6 +117,7 @@ export function createHttpsTransport(): ApiTransport {
   };
   return {
     send: (peer, request, options) => send(agentOf(peer), peer, request, options),
+    openSocket,
     close: () => {
       for (const agent of agents.values()) agent.destroy();
     },

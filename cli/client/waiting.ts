@@ -89,6 +89,24 @@ export async function throughOutage<T>(
   }
 }
 
+/** The signal of `work` aborts with `interrupted`, and after `timeoutMs` with a TimeoutError. */
+export async function withDeadline<T>(
+  { clock }: Pick<Client, 'clock'>,
+  interrupted: AbortSignal,
+  timeoutMs: number,
+  work: (signal: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const deadline = new AbortController();
+  const timer = clock.setTimer(timeoutMs, () =>
+    deadline.abort(new DOMException(`not done within ${timeoutMs} ms`, 'TimeoutError')),
+  );
+  try {
+    return await work(AbortSignal.any([interrupted, deadline.signal]));
+  } finally {
+    timer.cancel();
+  }
+}
+
 /** Runs work that must also happen after Ctrl-C. Its signal aborts only at a deadline of its own, and then it rejects. */
 export async function cleanUp<T>(
   { clock }: Pick<Client, 'clock'>,

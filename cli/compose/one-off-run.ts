@@ -1,6 +1,5 @@
 // Runs a command once, in a new pod with a Compose service's image, variables, secrets and volumes.
 
-import { randomBytes } from 'node:crypto';
 import { recordedImages } from './deploy/project-images.ts';
 import { oneOffPod } from './translate/one-off.ts';
 import { namedAccounts } from './translate/service-image.ts';
@@ -14,6 +13,7 @@ import type { ComposeProject } from './project.ts';
 import type { ProjectContext, ProjectObjects } from './deploy/project-objects.ts';
 import type { Session } from '../client/session.ts';
 import { translatorFor } from './deploy/translation.ts';
+import { randomHex } from '../../runtime/index.ts';
 
 /** The time that the pod of `run` has to pull its image and start. */
 const START_TIMEOUT_MS = 600_000;
@@ -66,7 +66,7 @@ export async function runOneOff(
   for (const object of service.prerequisites.filter(({ kind }) => kind !== 'Service'))
     if ((await objects.get(object.kind, object.metadata.name)) === undefined)
       await objects.apply(object);
-  const name = `${service.name}-run-${randomBytes(3).toString('hex')}`;
+  const name = `${service.name}-run-${randomHex(objects.client.random, 3)}`;
   const pod = oneOffPod(service, { ...run, name });
   const resource = (await session.resources()).named('pods');
   const target = { resource, namespace, startMs: START_TIMEOUT_MS };

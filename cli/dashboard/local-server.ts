@@ -194,7 +194,7 @@ export async function startLocalServer(client: Client, wantedPort: number): Prom
     }
     sockets.handleUpgrade(message, socket, head, (opened) => {
       if (opened.protocol === SPOKEN) void tell(opened, client, message);
-      else relayExec(opened, client.peer(), message.url ?? '/');
+      else relayExec(opened, client, message.url ?? '/');
     });
   });
 

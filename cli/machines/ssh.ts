@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import { portsOf, type CommandPorts } from '../client/command-ports.ts';
 import { askHidden } from '../shell/confirmation.ts';
 import { refused, unreachablePeer, wrongUsage } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
@@ -35,6 +36,25 @@ export interface Connections {
   /** Call it for one machine at a time if a person may have to answer prompts. */
   readonly connect: (destination: string) => Promise<Remote>;
   readonly close: () => Promise<void>;
+}
+
+export interface SshPorts extends CommandPorts {
+  /** Default: the system's `ssh`. */
+  readonly openConnections?: (terminal: Terminal) => Connections;
+}
+
+/** The connections are open while `work` runs. */
+export async function withConnections<T>(
+  terminal: Terminal,
+  work: (connections: Connections) => Promise<T>,
+): Promise<T> {
+  const { openConnections = openSshConnections }: SshPorts = portsOf(terminal);
+  const connections = openConnections(terminal);
+  try {
+    return await work(connections);
+  } finally {
+    await connections.close();
+  }
 }
 
 export const quote = (word: string): string =>
@@ -97,7 +117,7 @@ function outputOf({ code, stdout, stderr }: Exit): string {
     : refused(said || `A command exited with ${code}.`);
 }
 
-export function openConnections(terminal: Terminal): Connections {
+function openSshConnections(terminal: Terminal): Connections {
   // The path of a socket may have about 100 characters, and the temporary directory of macOS takes half of that.
   const sockets = mkdtempSync('/tmp/skein-ssh-');
   const options = [

@@ -5,10 +5,10 @@ import { removeUpload, sendRelease } from './inspection.ts';
 import { inspectAll, progressPrinter } from './machine-list.ts';
 import type { Release } from './releases.ts';
 import { apiSponsor } from './sponsor.ts';
-import { openConnections } from './ssh.ts';
 import type { PeerObject } from '../../actors/index.ts';
 import type { OperationContext } from '../client/session.ts';
 import { waitFor } from '../client/waiting.ts';
+import { withConnections } from './ssh.ts';
 
 const RETURN_TIMEOUT_MS = 300_000;
 const RETURN_INTERVAL_MS = 1_000;
@@ -40,8 +40,7 @@ export async function upgradeOverSsh(
   const peers = (await members()).toSorted(
     (a, b) => Number(a.status.role === 'leader') - Number(b.status.role === 'leader'),
   );
-  const connections = openConnections(terminal);
-  try {
+  await withConnections(terminal, async (connections) => {
     const machines = await inspectAll(
       peers.map((peer) => sshDestination(pattern, peer)),
       connections,
@@ -91,7 +90,5 @@ export async function upgradeOverSsh(
       });
       progress('done');
     }
-  } finally {
-    await connections.close();
-  }
+  });
 }

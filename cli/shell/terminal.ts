@@ -29,7 +29,7 @@ export interface Terminal {
   /** Aborts when the user wants the command to end (Ctrl-C). */
   readonly interrupted: AbortSignal;
   readonly setOutputPolicy: (policy: OutputPolicy) => void;
-  /** Default: real time and HTTPS. */
+  /** Default: those of this computer. */
   readonly ports?: CommandPorts;
 }
 

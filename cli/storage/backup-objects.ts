@@ -3,6 +3,7 @@
 import { refused } from '../shell/failure.ts';
 import type { ApiObject } from '../client/watch.ts';
 import { withTemplateClaims } from './template-claims.ts';
+import { objectsIn } from '../../actors/index.ts';
 
 export interface NamedObject {
   readonly kind: string;
@@ -37,7 +38,6 @@ export async function readBackupObjects({
   namespace,
   named,
 }: BackupSelection): Promise<readonly ApiObject[]> {
-  const { objectsIn } = await import('../../actors/index.ts');
   const wholeNamespace = async (claims?: readonly string[]): Promise<readonly ApiObject[]> =>
     withTemplateClaims(
       backup,

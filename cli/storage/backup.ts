@@ -15,9 +15,7 @@ import {
 import type { StorageContext } from './storage-context.ts';
 import { asFailure, refused, unreachablePeer } from '../shell/failure.ts';
 import { replaceFile } from '../../runtime/index.ts';
-
-/** The peer's code is loaded only when needed, since the import loads all of it. */
-const load = () => import('../../actors/index.ts');
+import { readBackupLabel, checkBackup } from '../../actors/index.ts';
 
 export interface BackupOptions {
   readonly path: string;
@@ -29,7 +27,6 @@ export interface BackupOptions {
 /** Refuses a path that has another file than a backup. */
 export async function assertReplaceable(path: string, shown: string): Promise<void> {
   if (!existsSync(path)) return;
-  const { readBackupLabel } = await load();
   await readBackupLabel(path).catch(() => {
     throw refused(
       `${shown} exists and is not a backup, so it was not overwritten. Choose another name.`,
@@ -51,7 +48,6 @@ export async function writeBackup(
       await pipeline(response, createWriteStream(temporary, { mode: 0o600, flush: true }), {
         signal,
       });
-      const { checkBackup } = await load();
       await checkBackup(temporary, passphrase);
     });
   } catch (error) {

@@ -3,6 +3,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { refused } from '../shell/failure.ts';
+import { openVolume } from '../../actors/index.ts';
 
 export interface ClaimChain {
   /** The oldest first. */
@@ -15,7 +16,6 @@ export interface ClaimChain {
 
 /** The earlier backups of a chain are beside the later ones. Refuses if one is missing. */
 export async function chainOf(file: string, passphrase: string): Promise<ClaimChain> {
-  const { openVolume } = await import('../../actors/index.ts');
   const read = async (path: string) => {
     const { label, manifest, close } = await openVolume(path, passphrase);
     await close();

@@ -20,10 +20,20 @@ import { unlessUnavailable, volumeReports } from './volume-reports.ts';
 import type { OperationContext } from '../client/session.ts';
 import type { StorageContext } from './storage-context.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import type { VolumeReport } from '../../actors/index.ts';
-
-/** The peer's code is loaded only when needed, since the import loads all of it. */
-const load = () => import('../../actors/index.ts');
+import {
+  isAuxiliaryClaim,
+  isRestorePending,
+  lockFor,
+  readBackupLabel,
+  BACKED_UP_AT,
+  isGeoVolume,
+  sealVolume,
+  checkVolume,
+  withTornCheck,
+  openVolume,
+  PENDING_RESTORE,
+  type VolumeReport,
+} from '../../actors/index.ts';
 
 /** In base64, a chunk is still within the API's limit for a body. */
 const CHUNK_BYTES = 2 << 20;
@@ -42,7 +52,6 @@ const findReport = (
 export async function boundClaims(client: Client): Promise<readonly SavedClaim[]> {
   const claims = await client.api.persistentVolumeClaims('').list();
   const reports = (await unlessUnavailable(volumeReports(client, ''))) ?? [];
-  const { isAuxiliaryClaim, isRestorePending } = await load();
   return claims.flatMap((claim) => {
     const { metadata, spec, status } = claim;
     if (spec === undefined || spec.volumeMode === 'Block' || isAuxiliaryClaim(claim)) return [];
@@ -90,7 +99,6 @@ export async function saveClaims(
   { backup, passphrase, freezes }: SaveOptions,
 ): Promise<UnsavedClaims> {
   const { terminal } = context;
-  const { lockFor, readBackupLabel } = await load();
   const label = await readBackupLabel(backup);
   const seal = { label, lock: await lockFor(passphrase), passphrase };
   await mkdir(`${backup}.volumes`, { recursive: true, mode: 0o700 });
@@ -113,9 +121,9 @@ export async function saveClaims(
         skipped.push(claim);
         continue;
       }
-      if (await isTorn(fileOf(backup, claim))) {
+      if (isTorn(fileOf(backup, claim))) {
         terminal.err(
-          `Warning: ${await tornText(backup, claim)} For a consistent copy, back up with --freeze, or stop its pods.\n`,
+          `Warning: ${tornText(backup, claim)} For a consistent copy, back up with --freeze, or stop its pods.\n`,
         );
         continue;
       }
@@ -130,16 +138,11 @@ export async function saveClaims(
   return { failed, skipped };
 }
 
-const tornText = async (backup: string, claim: NamedClaim): Promise<string> =>
-  `The copy of claim ${claim.namespace}/${claim.name} is torn: files changed while they were read, so a database may not start from it, or lose rows.${await goodCopyText(fileOf(backup, claim))}`;
+const tornText = (backup: string, claim: NamedClaim): string =>
+  `The copy of claim ${claim.namespace}/${claim.name} is torn: files changed while they were read, so a database may not start from it, or lose rows.${goodCopyText(fileOf(backup, claim))}`;
 
-export async function warnIfTorn(
-  terminal: Terminal,
-  backup: string,
-  claim: NamedClaim,
-): Promise<void> {
-  if (await isTorn(fileOf(backup, claim)))
-    terminal.err(`Warning: ${await tornText(backup, claim)}\n`);
+export function warnIfTorn(terminal: Terminal, backup: string, claim: NamedClaim): void {
+  if (isTorn(fileOf(backup, claim))) terminal.err(`Warning: ${tornText(backup, claim)}\n`);
 }
 
 /** A claim as the zone with its current data has it. */
@@ -168,7 +171,6 @@ async function recordBackup(
   { namespace, name }: NamedClaim,
   time: string,
 ): Promise<void> {
-  const { BACKED_UP_AT } = await load();
   await client.api
     .persistentVolumeClaims(namespace)
     .patch(name, { metadata: { annotations: { [BACKED_UP_AT]: time } } }, { isQuiet: true })
@@ -184,7 +186,6 @@ async function saveClaim(
   seal: Seal,
   freezes: boolean,
 ): Promise<string | undefined> {
-  const { isGeoVolume } = await load();
   const fetch = (request: ReadRequest) => fetchTo(context, file, { ...claim, request }, seal);
   const { volumeName } = claim.spec;
   const volume =
@@ -204,7 +205,7 @@ async function saveClaim(
 
 type ReadRequest = (ClaimMount | { readonly claim: string }) & { readonly freeze: boolean };
 
-type Seal = Parameters<Awaited<ReturnType<typeof load>>['sealVolume']>[0] & {
+type Seal = Parameters<typeof sealVolume>[0] & {
   readonly passphrase: string;
 };
 
@@ -215,7 +216,6 @@ async function fetchTo(
   { namespace, name, request }: SavedClaim & { readonly request: ReadRequest },
   { passphrase, ...seal }: Seal,
 ): Promise<boolean> {
-  const { sealVolume, checkVolume, withTornCheck } = await load();
   const signal = terminal.interrupted;
   const { apiVersion, kind, path } = client.api.volumeData(namespace);
   const body = { apiVersion, kind, spec: request };
@@ -258,10 +258,9 @@ export async function fillClaim(
   passphrase: string,
 ): Promise<string> {
   const { client, terminal } = context;
-  const { openVolume, PENDING_RESTORE } = await load();
   // The files may have another passphrase, so they are opened before the claim is mounted.
   const { files, isSnapshot, createdAt } = await chainOf(fileOf(backup, claim), passphrase);
-  await warnIfTorn(terminal, backup, claim);
+  warnIfTorn(terminal, backup, claim);
   const upload = async (mount: ClaimMount, file: string, index: number): Promise<void> => {
     const link = isSnapshot ? { index, count: files.length } : undefined;
     let offset = 0;

@@ -1,6 +1,5 @@
 // Finds or creates a pod that has a claim mounted, so that the peer of its node can read or write the files.
 
-import { randomBytes } from 'node:crypto';
 import type { Client } from '../client/client.ts';
 import { isNotFound, refused, isForbidden } from '../shell/failure.ts';
 import {
@@ -11,9 +10,10 @@ import {
   type NamedClaim,
 } from './claim-pods.ts';
 import type { OperationContext } from '../client/session.ts';
-import type { Stored } from '../../actors/index.ts';
+import { nodeOfLocalVolume, holderPod, type Stored } from '../../actors/index.ts';
 import { undo } from './storage-context.ts';
 import { waitFor } from '../client/waiting.ts';
+import { randomHex } from '../../runtime/index.ts';
 
 /** A pod, and the name that the claim's volume has in it. */
 export interface ClaimMount {
@@ -79,7 +79,6 @@ const mountIn = (pod: Stored<'Pod'>, claim: HeldClaim): ClaimMount => ({
 /** The node with the directory of a local volume. */
 async function nodeOf(client: Client, { volumeName }: HeldClaim): Promise<string | undefined> {
   if (volumeName === undefined) return undefined;
-  const { nodeOfLocalVolume } = await import('../../actors/index.ts');
   return nodeOfLocalVolume(await client.api.persistentVolumes.get(volumeName));
 }
 
@@ -88,8 +87,7 @@ async function createHolder(
   claim: HeldClaim,
   node: string | undefined,
 ): Promise<Stored<'Pod'>> {
-  const name = `skein-holds-${randomBytes(4).toString('hex')}`;
-  const { holderPod } = await import('../../actors/index.ts');
+  const name = `skein-holds-${randomHex(client.random, 4)}`;
   const { namespace, isReadOnly, volumeName } = claim;
   const isFirstConsumer = volumeName === undefined && !isReadOnly;
   const companions = (isFirstConsumer && claim.companions) || [];

@@ -8,6 +8,7 @@ import { otherZoneOf } from './volume-reports.ts';
 import type { NamedClaim } from './claim-pods.ts';
 import { type StorageContext, undo } from './storage-context.ts';
 import { waitFor } from '../client/waiting.ts';
+import { CLAIM_ZONES } from '../../actors/index.ts';
 
 /** How long the home zone has to pass on an annotation. */
 const MIRROR_TIMEOUT_MS = 5_000;
@@ -36,7 +37,6 @@ async function chooseZone(
   { namespace, name }: NamedClaim,
   zone: string | null,
 ): Promise<void> {
-  const { CLAIM_ZONES } = await import('../../actors/index.ts');
   await client.api
     .persistentVolumeClaims(namespace)
     .patch(name, { metadata: { annotations: { [CLAIM_ZONES]: zone } } });

@@ -2,7 +2,6 @@
 //
 //   snapshot --ready--> a claim that begins with it --read--> both deleted
 
-import { randomBytes } from 'node:crypto';
 import type { Resource } from '../client/resources.ts';
 import { waitUntil, type ApiObject } from '../client/watch.ts';
 import type { HeldClaim, NamedClaim } from './claim-pods.ts';
@@ -10,6 +9,7 @@ import type { PersistentVolumeClaimSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { OperationContext } from '../client/session.ts';
 import { type StorageContext, undo } from './storage-context.ts';
 import type { VolumeSnapshot } from '../client/api/storage-resources.ts';
+import { randomHex } from '../../runtime/index.ts';
 
 const SNAPSHOT_TIMEOUT_MS = 120_000;
 const GROUP = 'snapshot.storage.k8s.io';
@@ -38,7 +38,7 @@ export async function withSnapshot<T>(
   if (resource === undefined) return act(live, false);
 
   const claims = client.api.persistentVolumeClaims(namespace);
-  const name = `skein-backup-${randomBytes(4).toString('hex')}`;
+  const name = `skein-backup-${randomHex(client.random, 4)}`;
   await snapshots.create({
     metadata: { name },
     spec: { source: { persistentVolumeClaimName: claim.name } },

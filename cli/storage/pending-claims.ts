@@ -5,7 +5,7 @@ import { fileOf, fillClaim, hasData } from './claim-data.ts';
 import { podsWith } from './claim-holder.ts';
 import { isPodActive, podProblem, type NamedClaim } from './claim-pods.ts';
 import type { OperationContext } from '../client/session.ts';
-import type { Stored } from '../../actors/index.ts';
+import { isRestorePending, type Stored } from '../../actors/index.ts';
 import { waitFor } from '../client/waiting.ts';
 
 /** How long controllers have to create a claim's pod, and the scheduler to bind the pod. */
@@ -20,7 +20,6 @@ export async function fillPendingClaims(
   passphrase: string,
 ): Promise<number> {
   const { client, terminal } = context;
-  const { isRestorePending } = await import('../../actors/index.ts');
   const claims = await client.api.persistentVolumeClaims('').list();
   const pending = claims.filter(isRestorePending);
   if (pending.length === 0) terminal.out('No claim is waiting for its data.\n');

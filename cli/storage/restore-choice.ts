@@ -2,6 +2,7 @@
 
 import { hasData } from './claim-data.ts';
 import type { Terminal } from '../shell/terminal.ts';
+import { checkBackup, homeNamespacesIn, readBackupLabel } from '../../actors/index.ts';
 
 /** Checks the backup and describes it. Resolves with the passphrase, which is asked for only if the file is a backup. */
 export async function previewRestoration(
@@ -10,7 +11,6 @@ export async function previewRestoration(
   given: string,
   askPassphrase: () => Promise<string>,
 ): Promise<string> {
-  const { checkBackup, homeNamespacesIn, readBackupLabel } = await import('../../actors/index.ts');
   const { cluster, zone, createdAt } = await readBackupLabel(file);
   const passphrase = await askPassphrase();
   const { peers, claims } = await checkBackup(file, passphrase);

@@ -13,6 +13,7 @@ import { clientForClaim } from './volume-reports.ts';
 import { goodCopyText } from './claim-copies.ts';
 import { inZoneOfClaim } from './claim-zone.ts';
 import { podsWith } from './claim-holder.ts';
+import { withPendingRestore, isRestorePending } from '../../actors/index.ts';
 
 const LEFT = 'already exists, left unchanged';
 const RESTORED = 'restored';
@@ -64,7 +65,7 @@ export async function restoreObjects(
     }
     if (claim === undefined || outcome === LEFT) continue;
     if (isDryRun) {
-      await warnIfTorn(terminal, backup, claim);
+      warnIfTorn(terminal, backup, claim);
       continue;
     }
 
@@ -123,7 +124,6 @@ async function restoreClaim(
   claim: NamedClaim,
   options: RestoreOptions,
 ): Promise<string> {
-  const { withPendingRestore } = await import('../../actors/index.ts');
   const owner = (await isLive(context.client, claim))
     ? context.client
     : await clientForClaim(context, claim.namespace, claim.name);
@@ -166,7 +166,6 @@ async function tryToRestore(
   if (found !== undefined && !overwrites) return LEFT;
   // An existing claim is not overwritten, since its volume cannot change.
   if (found !== undefined && hasFiles) {
-    const { isRestorePending } = await import('../../actors/index.ts');
     if (!isRestorePending(found as object)) await refuseUsed(client, namespace, name);
     return 'already exists, restoring its data';
   }
@@ -214,7 +213,7 @@ async function emptyClaims(file: string, objects: readonly ApiObject[]): Promise
   let text = `The backup has no data for these claims. Those that were recreated start empty: ${names}.\n`;
   for (const { metadata } of claims) {
     const { namespace = '', name = '' } = metadata ?? {};
-    const good = await goodCopyText(fileOf(file, { namespace, name }));
+    const good = goodCopyText(fileOf(file, { namespace, name }));
     if (good !== '') text += `Claim ${name}:${good}\n`;
   }
   return text;

@@ -1,7 +1,6 @@
 // Runs the pod through which files enter and leave a claim. It has the built-in image with `tar`, meets the Pod Security
 // level `baseline`, and is used through `exec`, so the role `edit` is enough.
 
-import { randomBytes } from 'node:crypto';
 import { Writable } from 'node:stream';
 import type {
   ContainerState,
@@ -15,9 +14,10 @@ import { runExec, type ExecStreams } from '../client/streams/exec-socket.ts';
 import { pathTo } from '../client/streams/joined-terminal.ts';
 import { podsWith } from './claim-holder.ts';
 import { podProblem, hasPodEnded } from './claim-pods.ts';
-import type { Stored } from '../../actors/index.ts';
+import { BUILT_IN_TAR_IMAGE, type Stored } from '../../actors/index.ts';
 import { UNDO_TIMEOUT_MS } from './storage-context.ts';
 import { cleanUp, waitFor } from '../client/waiting.ts';
+import { randomHex } from '../../runtime/index.ts';
 
 const TRANSFER_LABEL = 'skein.dev/volume-transfer';
 /** Volumes may have to be provisioned, attached and checked first. */
@@ -88,7 +88,7 @@ async function untilUnused(target: TransferTarget): Promise<void> {
 
 function podOf(
   { claim, placement }: TransferTarget,
-  { name, image }: { readonly name: string; readonly image: string },
+  name: string,
   resources: ResourceRequirements,
 ): Pod {
   const others = (placement?.volumes ?? [])
@@ -108,7 +108,7 @@ function podOf(
       containers: [
         {
           name: 'main',
-          image,
+          image: BUILT_IN_TAR_IMAGE,
           imagePullPolicy: 'Never',
           command: ['sh', '-c', WAIT_SCRIPT.replaceAll('$(', '$$$$(')],
           workingDir: '/volume',
@@ -122,11 +122,10 @@ function podOf(
 }
 
 async function createPod(target: TransferTarget, name: string): Promise<void> {
-  const { BUILT_IN_TAR_IMAGE: image } = await import('../../actors/index.ts');
   const create = (resources: ResourceRequirements): Promise<unknown> =>
     target.client.api
       .pods(target.namespace)
-      .create(podOf(target, { name, image }, resources), { isQuiet: true });
+      .create(podOf(target, name, resources), { isQuiet: true });
   const none = { cpu: '0', memory: '0' };
   await create({})
     .catch((error: unknown) => {
@@ -196,7 +195,7 @@ const runIn =
       argv,
       wants,
     );
-    const code = await runExec(client.peer(), path, { input, out: out ?? err, err, interrupted });
+    const code = await runExec(client, path, { input, out: out ?? err, err, interrupted });
     return { code, error: error.trim().split('\n')[0] ?? '' };
   };
 
@@ -211,7 +210,7 @@ export async function withTransferPod<T>(
   // The pod of a killed client would keep the claim from being deleted.
   for (const pod of await podsOf(target))
     if (isTransfer(pod) && hasPodEnded(pod)) await pods.deleteIfPresent(pod.metadata.name);
-  const name = `skein-transfer-${randomBytes(4).toString('hex')}`;
+  const name = `skein-transfer-${randomHex(client.random, 4)}`;
   const checkAlone = async (): Promise<void> =>
     refuseUsers(
       target,

@@ -4,9 +4,8 @@
 //
 // The claim comes last, so that it never exists without its data.
 
-import type { VolumeUndeletion, Stored } from '../../actors/index.ts';
+import { CLAIM_ZONES, type VolumeUndeletion, type Stored } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
-import { portsOf } from '../client/command-ports.ts';
 import { findOriginal } from '../client/zones/original-object.ts';
 import { alreadyExists, asFailure, isOutage, refused } from '../shell/failure.ts';
 import {
@@ -188,7 +187,6 @@ export async function undeleteVolume(
   options: UndeleteOptions,
 ): Promise<Copy> {
   const { terminal } = context;
-  const { CLAIM_ZONES } = await portsOf(terminal).loadModule(import('../../actors/index.ts'));
   const { namespace, claim, name } = options;
   const until = awaitingUntil(context, options.timeoutMs);
   const trash = await settledTrash(context, options, until);

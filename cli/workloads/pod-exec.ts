@@ -24,5 +24,5 @@ export async function execInPod(
   if (wants.tty && !tty)
     terminal.err('Standard input is not a terminal; continuing without a TTY.\n');
   const path = client.api.pods(namespace).path(name, { subresource: 'exec' });
-  return joinTerminal(client.peer(), terminal, path, argv, { ...wants, tty });
+  return joinTerminal(client, terminal, path, argv, { ...wants, tty });
 }

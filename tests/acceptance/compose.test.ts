@@ -65,6 +65,18 @@ describe('the tutorial of a Compose project', function () {
     assert.ok(failed.length <= 8, JSON.stringify(failed));
   }
 
+  async function rollBackAndImport(): Promise<void> {
+    const run = (script: string): Promise<string> => runOnLaptop(site(), script);
+    const inVolume = (script: string): Promise<string> =>
+      run(`skein compose run --rm -T db sh -c 'cd /var/lib/postgresql/data; ${script}'`);
+    await run('skein compose rollback');
+    assert.match(await run('skein compose exec -T web cat app.py'), /Welcome to the shop/);
+    await run('skein compose stop db; skein volumes export db-data db.tar.gz -n shop');
+    await inVolume('rm PG_VERSION');
+    await run('skein volumes import db-data db.tar.gz -n shop --replace');
+    assert.equal(await inVolume('cat PG_VERSION'), '15\n');
+  }
+
   it('shows the file of the example', () => {
     assert.ok(
       readTutorial('compose').includes(readFileSync('examples/compose/compose.yaml', 'utf8')),
@@ -83,6 +95,7 @@ describe('the tutorial of a Compose project', function () {
       'start the load': async () => (load = await startLoad(site(), addressOf(0))),
       'check that no request failed': checkRequests,
       'switch off a web machine': switchOff,
+      'roll back, export and import': rollBackAndImport,
     });
   });
 });

@@ -22,6 +22,13 @@ describe('the tutorial of a first cluster', function () {
     return output;
   }
 
+  /** `script` prints the executable on the laptop. */
+  async function expectInstalled(script: string): Promise<void> {
+    const [hash] = (await onLaptop(`${script} | sha256sum`)).split(' ');
+    for (const name of MACHINES)
+      await site().machine(name).run(`echo '${hash}  /usr/local/bin/skein' | sha256sum --check`);
+  }
+
   it('reaches the site with two commands, which are those of the README', () => {
     const commands = commandsOf(readTutorial('first-cluster'));
     assert.deepEqual(commandsOf(readFileSync('README.md', 'utf8')), commands.slice(0, 2));
@@ -31,18 +38,41 @@ describe('the tutorial of a first cluster', function () {
   it('works as written, and ends with a cluster that passes its probe', () =>
     followFirstTutorial(site()));
 
+  it('rolls back a release that crashes, and stops at the first machine', async () => {
+    await writeChangedRelease(site().laptopHome, 'crashing');
+    const { code, output } = await site().onLaptop('skein upgrade apply crashing.tar.gz');
+    assert.notEqual(code, 0, output);
+    assert.match(output, /has stopped\. m\d: the release was rolled back, because/);
+    assert.equal(output.match(/^m\d: installing$/gm)?.length, 1, output);
+    await expectInstalled('cat bin/skein');
+    assert.match(await onLaptop('skein upgrade cancel'), /is cancelled/);
+  });
+
   it('can be upgraded from the laptop', async () => {
     await writeChangedRelease(site().laptopHome, 'sound');
     await onLaptop('skein upgrade apply sound.tar.gz');
-    const [hash] = (await onLaptop('tar -xzOf sound.tar.gz | sha256sum')).split(' ');
-    for (const name of MACHINES)
-      await site().machine(name).run(`echo '${hash}  /usr/local/bin/skein' | sha256sum --check`);
+    await expectInstalled('tar -xzOf sound.tar.gz');
   });
 
   it('can reboot a machine from the laptop', async () => {
     await site().machine('m3').run('touch /run/first-boot');
     await onLaptop('skein machines reboot m3');
     await site().machine('m3').run('test ! -e /run/first-boot');
+  });
+
+  it('prints the user data with which further machines join', async () => {
+    const userData = await onLaptop('skein machines cloud-init --machines 1 --provider-id none');
+    assert.match(userData, /#cloud-config/);
+    assert.ok(userData.includes(addressOf(0)), userData);
+  });
+
+  it('can upgrade a machine by hand, and remove it while the site answers', async () => {
+    const m3 = site().machine('m3');
+    await m3.run('cp /usr/local/bin/skein next; skein upgrade local next');
+    assert.match(await onLaptop('skein machines remove root@m3 --yes'), /root@m3 removed/);
+    await m3.run('test ! -e /usr/local/bin/skein && test ! -e /var/lib/skein');
+    assert.equal(await onLaptop('skein get nodes -o name'), 'node/m1\nnode/m2\n');
+    await onLaptop('skein rollout status deployment/web -n hello');
   });
 
   it('can then publish the dashboard, under a name that invitations use', async () => {

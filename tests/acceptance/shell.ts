@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { commandsInScript, recordCommand } from '../command-coverage/command-log.ts';
 
 export interface CommandResult {
   readonly code: number | null;
@@ -32,6 +33,7 @@ export async function tryShell(
     stream.setEncoding('utf8').on('data', (text: string) => (output += text));
   }
   const [code] = (await once(child, 'close')) as [number | null];
+  for (const words of commandsInScript(script)) recordCommand(words, code);
   return { code, output };
 }
 

@@ -15,6 +15,7 @@ import { createSystemClock } from '../../runtime/index.ts';
 import { createAuthority } from '../actors/api/certificates.ts';
 import { createFixture, type Fixture } from '../actors/api/api-fixture.ts';
 import type { MemoryStore } from '../actors/objects/memory-store.ts';
+import { recordCommand } from '../command-coverage/command-log.ts';
 
 export interface Ran {
   readonly code: number;
@@ -78,6 +79,7 @@ export async function runAs(person: Person, line: readonly string[]): Promise<Ra
     setOutputPolicy: () => undefined,
   };
   const code = await runProgram(line, terminal);
+  recordCommand(line, code);
   return { code, out: texts[0], err: texts[1] };
 }
 

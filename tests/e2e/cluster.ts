@@ -15,6 +15,7 @@ import { HANG_MS } from '../timeouts.ts';
 import { somePorts } from '../some-ports.ts';
 import { watchLog } from '../uncaught-errors.ts';
 import type { PeerStatusOfAnyRelease as PeerStatus } from '../../cli/client/api/health-resources.ts';
+import { recordProgram } from '../command-coverage/command-log.ts';
 
 export const EXAMPLE = resolve('examples/hello.yaml');
 /** The polling interval. */
@@ -42,6 +43,7 @@ export function run(
       { timeout: HANG_MS, env: { ...process.env, ...environment } },
       (error, out, err) => {
         const code = error === null ? 0 : typeof error.code === 'number' ? error.code : -1;
+        recordProgram([program, ...words], code);
         done({ code, out, err });
       },
     );

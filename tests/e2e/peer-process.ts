@@ -6,8 +6,11 @@ import {
   type ChildPeer,
 } from '../../cli/machines/demo/child-peer.ts';
 import { watchLog } from '../uncaught-errors.ts';
+import { recordCommand } from '../command-coverage/command-log.ts';
 
 export function startPeerProcess(options: ChildOptions): ChildPeer {
   watchLog(options.logFile);
-  return startChild(options);
+  const child = startChild(options);
+  void child.exited.then(({ code }) => recordCommand(options.args, code));
+  return child;
 }

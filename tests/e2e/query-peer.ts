@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { tlsOf } from '../../cli/client/client.ts';
+import { tlsOf } from '../../cli/client/https-transport.ts';
 import { somePorts } from '../some-ports.ts';
 import { createSmallZone, type SmallZone } from './small-zone.ts';
 

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { PEER_NAMES } from '../../cli/machines/demo/demo-cluster.ts';
 import { PROGRAM } from '../program.ts';
 import { checkLogText } from '../uncaught-errors.ts';
+import { recordProgram } from '../command-coverage/command-log.ts';
 
 export interface Spoken {
   readonly child: ChildProcess;
@@ -39,7 +40,8 @@ export function startSpoken(
       for (const listener of hear) listener();
     });
   }
-  child.on('close', () => {
+  child.on('close', (code) => {
+    recordProgram([command, ...words], code);
     checkLogText(words.join(' '), text);
     if (!words.includes('demo') && !words.includes('first-flight')) return;
     for (const log of demoLogsIn(directory)) checkLogText(log, readFileSync(log, 'utf8'));

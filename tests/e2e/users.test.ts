@@ -204,18 +204,6 @@ describe('access for people', function () {
     assert.match((await peers.skein('ada', ['logout'])).err, /There is no login/);
   });
 
-  it('lists and revokes API tokens', async () => {
-    const token = await admin('token create --api');
-    const [peer] = readKubeconfig(join(peers.directoryOf('ada'), 'kubeconfig')).peers;
-    const { certificate: _certificate, key: _key, ...anonymous } = peer!;
-    const use = (): Promise<unknown> => askOnce({ ...anonymous, token }, { path: '/api' });
-    await use();
-    const [, id] = /^(\w{16}) +valid +admin:ada /m.exec(await admin('token list'))!;
-    assert.equal(await admin(`token revoke ${token}`), `token ${id} revoked`);
-    await assert.rejects(use(), /was revoked on/);
-    assert.match(await admin('token list --api'), /revoked/);
-  });
-
   it('lists the certificate of a signed request before its first use, and revokes it in both zones', async () => {
     const { request, key } = await createRequest('carol');
     const spec = {

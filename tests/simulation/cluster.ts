@@ -172,6 +172,8 @@ export interface ClusterOptions {
   /** Receives what a peer sends to alert receivers. */
   readonly notifyReceiver?: (member: Member) => PeerPorts['api']['notifyReceiver'];
   readonly timeouts?: PeerTimeouts | undefined;
+  /** Adds or replaces ports for each run of a peer. */
+  readonly extendPorts?: (ports: PeerPorts, member: Member, life: Life) => PeerPorts;
 }
 
 export type UpMember = Member & { readonly life: Life & { readonly peer: Peer } };
@@ -292,7 +294,7 @@ export function createCluster(options: ClusterOptions): Cluster {
         ...ports.zoneLog,
         ...(bytes !== undefined && { memory: { bytes, remedy: '' } }),
       };
-      const wrapped = adapters.wrap(ports, host);
+      const wrapped = adapters.wrap(options.extendPorts?.(ports, member, life) ?? ports, host);
       const { timeouts } = options;
       startPeer(
         { ...peerOptions, timeouts, signal: starting.signal },

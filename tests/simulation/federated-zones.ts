@@ -30,7 +30,7 @@ export async function raiseZones(
   {
     level = NEWEST_LEVEL,
     ...options
-  }: Pick<ClusterOptions, 'notifyReceiver' | 'geoVolumes' | 'timeouts'> & {
+  }: Pick<ClusterOptions, 'notifyReceiver' | 'geoVolumes' | 'timeouts' | 'extendPorts'> & {
     readonly level?: number;
   } = {},
 ): Promise<TiedZones> {

@@ -45,7 +45,8 @@ export interface SimulatedCopies {
   readonly machine: (name: string) => CopyMachine;
   readonly deviceOf: (machine: CopyMachine) => Device | undefined;
   readonly act: (machine: CopyMachine, step: DeviceStep) => void;
-  readonly write: (machine: CopyMachine) => void;
+  /** Returns whether the write is acknowledged at once. Default value: a new number. */
+  readonly write: (machine: CopyMachine, value?: number) => boolean;
   readonly cutPower: (machine: CopyMachine) => void;
   readonly setLine: (isWhole: boolean) => void;
   readonly isLineWhole: () => boolean;
@@ -281,19 +282,23 @@ export function createSimulatedCopies(random: Random, isAsked = true): Simulated
         default:
       }
     },
-    write: (machine) => {
+    write: (machine, value) => {
       const { link, isOn, isMounted } = machine;
-      if (!isOn || !isMounted || link === undefined || link.isFrozen) return;
-      if (link.hanging !== undefined || link.role !== 'Primary') return;
-      const id = ++serial;
+      if (!isOn || !isMounted || link === undefined || link.isFrozen) return false;
+      if (link.hanging !== undefined || link.role !== 'Primary') return false;
+      const id = value ?? ++serial;
       machine.disk!.writes.push(id);
-      if (!isLinked(link)) return void safe.push(id);
+      if (!isLinked(link)) {
+        safe.push(id);
+        return true;
+      }
       const other = otherOf(machine);
       const arrives = isLineWhole && other?.isOn === true && isLinked(other.link!);
       // The acknowledgement may be lost although the other replica has the write.
       if (other !== undefined && (arrives || random.integer(3) === 0)) other.disk!.writes.push(id);
       if (arrives) safe.push(id);
       else link.hanging = id;
+      return arrives;
     },
     cutPower: (machine) => {
       if (machine.link?.role === 'Primary') machine.disk!.isCrashed = true;

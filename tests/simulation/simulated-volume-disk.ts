@@ -1,9 +1,10 @@
-// A simulated volume disk that only records which volumes exist. It outlives the peers that use it.
+// A simulated volume disk that records which volumes exist, and the writes to claims. It outlives the peers that use it.
 
 import type { VolumeDisk } from '../../actors/node/containers/volumes/volume-disk.ts';
 import { LOCAL_PROVISIONER } from '../../actors/objects/storage/volume-claims.ts';
 import { asSkeinError, failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
 import { createSimulatedTrash, type SimulatedTrash } from './simulated-trash.ts';
+import { createSimulatedArchives, type SimulatedFiles } from './simulated-files.ts';
 
 export interface SimulatedVolumeHost {
   /** The disk for one run of a peer. */
@@ -12,14 +13,16 @@ export interface SimulatedVolumeHost {
   readonly pods: () => readonly string[];
   /** Names of the claims' directories, without those in the trash. */
   readonly claims: () => readonly string[];
-  readonly trash: SimulatedTrash<true>;
+  readonly files: SimulatedFiles;
+  readonly trash: SimulatedTrash<readonly number[]>;
 }
 
 const CLAIM_BYTES = 10 * 2 ** 30;
 
 export function createSimulatedVolumeHost(): SimulatedVolumeHost {
   const pods = new Set<string>();
-  const claims = new Set<string>();
+  /** The writes of each claim, by the name of its directory. */
+  const claims = new Map<string, readonly number[]>();
   /** Those that a pod has had, and may have filled. */
   const used = new Set<string>();
   const at = (...parts: readonly string[]): string => `/simulated/${parts.join('/')}`;
@@ -28,18 +31,29 @@ export function createSimulatedVolumeHost(): SimulatedVolumeHost {
     return Promise.resolve(ok(at('pods', podUid, volume)));
   };
   const done = (): Promise<Result<void>> => Promise.resolve(ok(undefined));
-  const trash = createSimulatedTrash<true>(LOCAL_PROVISIONER, at('claims'), 'a');
+  const trash = createSimulatedTrash<readonly number[]>(LOCAL_PROVISIONER, at('claims'), 'a');
+  const claimAt = (path: string): string | undefined =>
+    [...claims.keys()].find((name) => path === at('claims', name));
+  const files: SimulatedFiles = {
+    read: (path) => claims.get(claimAt(path) ?? ''),
+    append: (path, value) => {
+      const name = claimAt(path);
+      if (name !== undefined) claims.set(name, [...(claims.get(name) ?? []), value]);
+      return name !== undefined;
+    },
+  };
   return {
+    files,
     trash,
     pods: () => [...pods],
-    claims: () => [...claims],
+    claims: () => [...claims.keys()],
     disk: () => ({
       makeEmpty: ({ podUid, volume }) => inPod(podUid, volume),
       writeFiles: ({ podUid, volume }) => inPod(podUid, volume),
       checkHostPath: done,
       openClaim: (podUid, { path }) => {
         pods.add(podUid);
-        const name = [...claims].find((one) => path === at('claims', one));
+        const name = claimAt(path);
         if (name !== undefined) used.add(name);
         if (name !== undefined || !path.startsWith(at('claims'))) return done();
         const message = `path "${path}" does not exist on this node`;
@@ -55,25 +69,31 @@ export function createSimulatedVolumeHost(): SimulatedVolumeHost {
         return done();
       },
       makeClaim: (name) => {
-        claims.add(name);
+        claims.set(name, claims.get(name) ?? []);
         return Promise.resolve(ok(at('claims', name)));
       },
       removeClaim: (name) => {
-        trash.put(name, used.delete(name) || undefined);
+        trash.put(name, used.delete(name) ? claims.get(name) : undefined);
         claims.delete(name);
         return done();
       },
       undeleteClaim: (id, name) => {
         try {
-          if (trash.take(id, name)) [claims, used].forEach((names) => names.add(name));
+          const writes = trash.take(id, name);
+          if (writes !== undefined) {
+            claims.set(name, writes);
+            used.add(name);
+          }
           return done();
         } catch (error) {
           return Promise.resolve(failed(asSkeinError(error)));
         }
       },
       trash: trash.port,
+      archives: createSimulatedArchives(files),
       removeEmptyClaims: (wanted) => {
-        for (const name of claims) if (!wanted.has(name) && !used.has(name)) claims.delete(name);
+        for (const name of claims.keys())
+          if (!wanted.has(name) && !used.has(name)) claims.delete(name);
         return done();
       },
       claimCapacityBytes: () => Promise.resolve(CLAIM_BYTES),

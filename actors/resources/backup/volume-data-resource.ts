@@ -23,8 +23,10 @@ import {
 } from '../../node/storage/geo/backup-snapshots.ts';
 import type { GeoVolumes } from '../../node/storage/geo/geo-attacher.ts';
 import { nodeOfGeoVolume } from '../../objects/storage/geo-volumes.ts';
-import { fillVolume, packVolume } from '../../node/containers/volumes/disk/volume-archive.ts';
-import type { VolumeFilling } from '../../node/containers/volumes/disk/volume-archive.ts';
+import type {
+  VolumeArchives,
+  VolumeFilling,
+} from '../../node/containers/volumes/volume-archives.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { withIdleTimeout } from './idle-timeout-stream.ts';
 import { readVolume, UNREAD_TIMEOUT_MS } from './volume-reading.ts';
@@ -67,7 +69,7 @@ interface VolumeDataDependencies {
   readonly objects: Pick<Objects, 'view'>;
   readonly mesh: Pick<Mesh, 'self' | 'memberNamed'>;
   /** Undefined at a witness. */
-  readonly work: Pick<NodeParts, 'volumes' | 'driver' | 'geoVolumes'> | undefined;
+  readonly work: Pick<NodeParts, 'volumes' | 'driver' | 'disk' | 'geoVolumes'> | undefined;
   readonly fullPeer?: FullPeerAccess | undefined;
   readonly clock: Clock;
 }
@@ -97,13 +99,14 @@ async function readSnapshot(
     return refuse('invalid', 'spec.claim: is not bound to a geo-replicated volume');
   const referral = referTo(deps, node);
   if (referral !== undefined) return referral;
-  const geo = deps.work?.geoVolumes;
-  if (geo === undefined) return refuse('not-found', `node ${node} does not serve its volumes now`);
+  const { geoVolumes: geo, disk } = deps.work ?? {};
+  if (geo === undefined || disk === undefined)
+    return refuse('not-found', `node ${node} does not serve its volumes now`);
   try {
     const term = await termToBackUp(geo, volume!);
     if (term === undefined)
       return ok({ body: { apiVersion, kind: KIND, status: { isStandby: true } } });
-    const files = readTemporarySnapshot(geo.snapshots, { id, term, number }, packVolume);
+    const files = readTemporarySnapshot(geo.snapshots, { id, term, number }, disk.archives.pack);
     return ok({ stream: withIdleTimeout(files, deps.clock, UNREAD_TIMEOUT_MS) });
   } catch (error) {
     return failed(asSkeinError(error));
@@ -131,9 +134,13 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
   const fillings = new Map<string, VolumeFilling>();
   let snapshotsRead = 0;
 
-  const startFilling = (path: string, link: ChainLink | undefined): VolumeFilling => {
+  const startFilling = (
+    archives: VolumeArchives,
+    path: string,
+    link: ChainLink | undefined,
+  ): VolumeFilling => {
     const over = (): void => void fillings.delete(path);
-    if (link === undefined) return fillVolume(path, over);
+    if (link === undefined) return archives.fill(path, over);
     const receive = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
       const tree = await treeAt(work?.geoVolumes, path);
       await restoreLink(work!.geoVolumes!.snapshots, tree, link, stream);
@@ -142,10 +149,11 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
   };
 
   const fill = async (
+    archives: VolumeArchives,
     path: string,
     { offset, data, isLast, link }: NonNullable<Spec['piece']>,
   ): Promise<Result<ExtraReply>> => {
-    if (offset === 0 && !fillings.has(path)) fillings.set(path, startFilling(path, link));
+    if (offset === 0 && !fillings.has(path)) fillings.set(path, startFilling(archives, path, link));
     const filling = fillings.get(path);
     if (filling?.hereBytes() !== offset) {
       const why = `the upload to the volume cannot continue at byte ${offset}: its peer has restarted, or another client is writing to it. Start again`;
@@ -188,7 +196,7 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
         `pod ${namespace}/${name} has no volume "${volume}" with files on this node`,
       );
     }
-    if (piece !== undefined) return fill(path, piece);
+    if (piece !== undefined) return fill(work.disk.archives, path, piece);
     const files = await readVolume(
       { ...work, view: objects.view, clock },
       { podUid, volume, freeze },

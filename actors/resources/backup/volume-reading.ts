@@ -8,7 +8,6 @@ import type { Clock, Logger, Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import { spool } from '../../node/containers/volumes/disk/spool.ts';
-import { packLiveVolume, packVolume } from '../../node/containers/volumes/disk/volume-archive.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { claimNameOf, claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import { sealedAuthorityKey } from '../../zone/pki/records.ts';
@@ -31,7 +30,7 @@ const requestSchema = z.object({
 
 export type VolumeRequest = z.infer<typeof requestSchema>;
 
-export interface VolumeSource extends Pick<NodeParts, 'volumes' | 'driver'> {
+export interface VolumeSource extends Pick<NodeParts, 'volumes' | 'driver' | 'disk'> {
   readonly view: Pick<ObjectView, 'getByUid' | 'list'>;
   readonly clock: Clock;
 }
@@ -41,7 +40,7 @@ export async function readVolume(
   source: VolumeSource,
   { podUid, volume, freeze }: VolumeRequest,
 ): Promise<Result<Readable>> {
-  const { volumes, driver, view, clock } = source;
+  const { volumes, driver, disk, view, clock } = source;
   const pod = view.getByUid('Pod', podUid);
   const path = await volumes.findPath(podUid, volume);
   if (pod === undefined || path === undefined) {
@@ -50,12 +49,12 @@ export async function readVolume(
   const writers = freeze ? await writingContainers(source, pod, volume) : ok([]);
   if (!writers.ok) return writers;
   if (writers.value.length === 0) {
-    return ok(withIdleTimeout(packLiveVolume(path), clock, UNREAD_TIMEOUT_MS));
+    return ok(withIdleTimeout(disk.archives.packLive(path), clock, UNREAD_TIMEOUT_MS));
   }
   const frozenFiles = async function* (): AsyncGenerator<Uint8Array> {
     const frozen = await driver.freeze!(writers.value, FREEZE_TIMEOUT_MS);
     try {
-      yield* packVolume(path);
+      yield* disk.archives.pack(path);
     } finally {
       await frozen.thaw();
     }
@@ -110,7 +109,7 @@ async function writingContainers(
  */
 export function serveVolumes(
   { mesh, store, objects: { view } }: OpenedParts,
-  work: Pick<NodeParts, 'volumes' | 'driver'>,
+  work: Pick<NodeParts, 'volumes' | 'driver' | 'disk'>,
   { clock, log }: { readonly clock: Clock; readonly log: Logger },
 ): void {
   mesh.handleStream(VOLUME_PROTOCOL, (from, header, stream) => {

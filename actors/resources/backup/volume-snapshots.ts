@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { Store } from '../../../consensus/index.ts';
 import { asSkeinError, failed, ok, SkeinError, unwrap } from '../../../runtime/index.ts';
 import type { Clock, Logger, Timer } from '../../../runtime/index.ts';
-import type { VolumeFilling } from '../../node/containers/volumes/disk/volume-archive.ts';
+import type { VolumeFilling } from '../../node/containers/volumes/volume-archives.ts';
 import {
   BACKUP_PREFIX,
   removeSnapshots,

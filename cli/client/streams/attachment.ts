@@ -74,7 +74,7 @@ async function attachInput(
   if (tty) terminal.err('If you see no prompt, press Enter.\n');
   const wants = { container: pod.container, stdin: true, tty };
   try {
-    await joinTerminal(client.peer(), terminal, path, [], wants);
+    await joinTerminal(client, terminal, path, [], wants);
   } catch (error) {
     const isOver = error instanceof CommandFailure && error.status?.code === 400;
     if (!isOver) throw error;

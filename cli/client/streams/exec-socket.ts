@@ -1,15 +1,14 @@
 // Runs a command in a container over a WebSocket: the first byte of each message names the stream.
 
 import { WebSocket } from 'ws';
-import { headersOf, tlsOf } from '../client.ts';
+import type { Client } from '../client.ts';
+import { repeatUntilAborted } from '../command-ports.ts';
 import { EXIT, refused, unreachablePeer, type CommandFailure } from '../../shell/failure.ts';
-import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 
 const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4, close: 255 } as const;
 const PROTOCOL = 'v5.channel.k8s.io';
-const CONNECT_MS = 5_000;
 /** Pings this often, so that proxies do not close a quiet connection. */
-const PING_MS = 20_000;
+const PING_INTERVAL_MS = 20_000;
 /** When this much input is unsent, reading pauses. */
 const UNSENT_LIMIT_BYTES = 1024 * 1024;
 
@@ -80,22 +79,17 @@ function passOn(socket: WebSocket, stream: NodeJS.WritableStream, bytes: Uint8Ar
 }
 
 /** Runs until the command ends; resolves with its exit code. */
-export function runExec(peer: PeerAccess, path: string, streams: ExecStreams): Promise<number> {
-  const url = `${peer.server.replace(/^http/, 'ws')}${path}`;
-  const headers = headersOf(peer);
-  const socket = new WebSocket(url, [PROTOCOL], {
-    ...tlsOf(peer),
-    headers,
-    handshakeTimeout: CONNECT_MS,
-    perMessageDeflate: false,
-  });
+export function runExec(client: Client, path: string, streams: ExecStreams): Promise<number> {
+  const { server } = client.peer();
+  const socket = client.openSocket({ path, protocol: PROTOCOL });
   return new Promise<number>((resolve, reject) => {
     let stopSizes = (): void => undefined;
-    const pings = setInterval(() => {
+    const finished = new AbortController();
+    void repeatUntilAborted(client.clock, PING_INTERVAL_MS, finished.signal, () => {
       if (socket.readyState === WebSocket.OPEN) socket.ping();
-    }, PING_MS);
+    });
     const finish = (): void => {
-      clearInterval(pings);
+      finished.abort();
       stopSizes();
     };
     let outcome: (() => void) | undefined;
@@ -126,12 +120,11 @@ export function runExec(peer: PeerAccess, path: string, streams: ExecStreams): P
     });
     socket.on('error', (error) => {
       finish();
-      reject(unreachablePeer(`Cannot exec through ${peer.server}: ${error.message}.`, error));
+      reject(unreachablePeer(`Cannot exec through ${server}: ${error.message}.`, error));
     });
     socket.on('close', () => {
       finish();
-      const lost = (): void =>
-        reject(unreachablePeer(`The connection to ${peer.server} was lost.`));
+      const lost = (): void => reject(unreachablePeer(`The connection to ${server} was lost.`));
       (outcome ?? lost)();
     });
   });

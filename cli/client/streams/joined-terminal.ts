@@ -1,7 +1,7 @@
 // Connects the user's terminal to a process in a container, for exec and attach.
 
 import { runExec, type ExecStreams } from './exec-socket.ts';
-import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
+import type { Client } from '../client.ts';
 import { refused } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 
@@ -71,7 +71,7 @@ const whenFlushed = ({ outStream }: Terminal): Promise<void> =>
  * new process.
  */
 export async function joinTerminal(
-  peer: PeerAccess,
+  client: Client,
   terminal: Terminal,
   path: string,
   argv: readonly string[],
@@ -82,7 +82,7 @@ export async function joinTerminal(
   const ended = new AbortController();
   const failure = whenStreamFails(terminal);
   const run = async (): Promise<number> => {
-    const exitCode = await runExec(peer, pathTo(path, argv, wants), {
+    const exitCode = await runExec(client, pathTo(path, argv, wants), {
       input: wants.stdin ? terminal.input : undefined,
       out: terminal.outStream,
       err: terminal.errStream,

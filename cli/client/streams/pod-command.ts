@@ -8,7 +8,7 @@
 import { fstatSync } from 'node:fs';
 import { PassThrough } from 'node:stream';
 import type { Container, Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { PodImageStatus } from '../../../actors/index.ts';
+import { BUILT_IN_IMAGE, type PodImageStatus } from '../../../actors/index.ts';
 import { waitUntil } from '../watch.ts';
 import { visible } from '../../output/table.ts';
 import { asFailure, refused } from '../../shell/failure.ts';
@@ -162,13 +162,12 @@ async function execute(
   { stdin, tty }: Wants,
 ): Promise<number> {
   if (argv.length === 0) throw refused('Specify a command: the image has none.');
-  const peer = client.peer();
   const ended = new AbortController();
   const attach = client.api.pods(namespace).path(name, { subresource: 'attach' });
   const unread = new PassThrough().resume();
   const streams = { input: new PassThrough(), out: unread, err: unread, interrupted: ended.signal };
   // Without the attachment the command still runs, and a pod that ends early fails the command.
-  runExec(peer, pathTo(attach, [], { container, stdin: true, tty: false }), streams).catch(
+  runExec(client, pathTo(attach, [], { container, stdin: true, tty: false }), streams).catch(
     () => undefined,
   );
   void repeatUntilAborted(
@@ -179,7 +178,7 @@ async function execute(
   );
   try {
     const path = client.api.pods(namespace).path(name, { subresource: 'exec' });
-    return await joinTerminal(peer, terminal, path, argv, { container, stdin, tty });
+    return await joinTerminal(client, terminal, path, argv, { container, stdin, tty });
   } catch (error) {
     const { message } = asFailure(error);
     if (!/\bexec: "/.test(message)) throw error;
@@ -202,7 +201,6 @@ export async function runPodCommand<Manifest extends object>(
   request: PodCommand<Manifest>,
 ): Promise<number | undefined> {
   const { client, terminal } = context;
-  const { BUILT_IN_IMAGE } = await import('../../../actors/index.ts');
   const manifest: Pod = request.pod;
   const container = manifest.spec!.containers[0]!;
   const pod = { ...request, name: manifest.metadata!.name!, container: container.name };

@@ -2,14 +2,12 @@
 
 import type { Socket } from 'node:net';
 import { WebSocket } from 'ws';
-import { headersOf, tlsOf } from '../client.ts';
+import type { Client } from '../client.ts';
 import { refusalOf } from './exec-socket.ts';
 import { unreachablePeer, type CommandFailure } from '../../shell/failure.ts';
-import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 
 const PROTOCOL = 'v4.channel.k8s.io';
 const CHANNEL = { data: 0, error: 1 } as const;
-const CONNECT_MS = 5_000;
 /** Above this many unsent bytes, the local connection is paused. */
 const UNSENT_LIMIT_BYTES = 1024 * 1024;
 /** Each channel begins with the number of its port. */
@@ -28,18 +26,9 @@ function resetConnection(local: Socket): void {
  * Connects a local connection to the port. Resolves when either side has ended, with the text of the error channel if
  * it had any. Rejects if the peer refuses.
  */
-export function joinPort(
-  peer: PeerAccess,
-  path: string,
-  local: Socket,
-): Promise<string | undefined> {
-  const headers = headersOf(peer);
-  const socket = new WebSocket(`${peer.server.replace(/^http/, 'ws')}${path}`, [PROTOCOL], {
-    ...tlsOf(peer),
-    headers,
-    handshakeTimeout: CONNECT_MS,
-    perMessageDeflate: false,
-  });
+export function joinPort(client: Client, path: string, local: Socket): Promise<string | undefined> {
+  const { server } = client.peer();
+  const socket = client.openSocket({ path, protocol: PROTOCOL });
   const begun = new Set<number>();
   let errorText = '';
   local.pause();
@@ -70,7 +59,7 @@ export function joinPort(
     });
     socket.on('error', (error) => {
       resetConnection(local);
-      reject(unreachablePeer(`Lost the connection to ${peer.server}: ${error.message}.`, error));
+      reject(unreachablePeer(`Lost the connection to ${server}: ${error.message}.`, error));
     });
     socket.on('close', (code) => {
       if (code === NORMAL_CLOSURE && errorText === '') local.end();

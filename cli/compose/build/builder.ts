@@ -28,6 +28,7 @@ import {
   type RunBuilder,
   type BuildBackend,
 } from '../../images/image-export.ts';
+import { portsOf, type CommandPorts } from '../../client/command-ports.ts';
 
 export { BUILD_KEYS } from './build-command.ts';
 export type { BuildRequest } from './build-command.ts';
@@ -55,7 +56,6 @@ const PROBE_TIMEOUT_MS = 20_000;
 const FIRST_DOCKER_WITHOUT_BUILDKIT = 23;
 const OUTPUT_LIMIT = 16 * 1_024;
 const SHOWN_LINES = 30;
-/** Node's names for architectures, where they differ from OCI's. */
 
 /** Throws the reason why the program cannot build. */
 async function probeBackend(terminal: Terminal, program: string): Promise<BuildBackend> {
@@ -79,6 +79,11 @@ async function probeBackend(terminal: Terminal, program: string): Promise<BuildB
     : 'docker-legacy';
 }
 
+export interface BuilderPorts extends CommandPorts {
+  /** Default: Docker, Podman or Buildah. */
+  readonly builder?: Builder;
+}
+
 /** The first builder that is installed and works. `wanted` is the value of `--builder`. */
 export async function findBuilder(
   terminal: Terminal,
@@ -87,6 +92,8 @@ export async function findBuilder(
   if (wanted !== undefined && !PROGRAMS.includes(wanted)) {
     throw wrongUsage(`--builder must be docker, podman or buildah, not ${wanted}.`, 'deploy');
   }
+  const { builder }: BuilderPorts = portsOf(terminal);
+  if (builder !== undefined) return builder;
   const failures: string[] = [];
   for (const program of wanted === undefined ? PROGRAMS : [wanted]) {
     try {

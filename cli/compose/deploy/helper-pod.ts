@@ -1,6 +1,5 @@
 // Runs the short-lived pods that prepare a deployment: they pull an image, or create and fill volumes.
 
-import { randomBytes } from 'node:crypto';
 import type {
   Container,
   ContainerStateTerminated,
@@ -13,6 +12,7 @@ import { compact } from '../translate/names.ts';
 import { templateOf } from '../translate/workload.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { waitFor } from '../../client/waiting.ts';
+import { randomHex } from '../../../runtime/index.ts';
 
 /** A pod whose image is on its machine ends almost at once, so the first polls are quick. */
 const FIRST_POLLS = { intervalMs: 25, timeoutMs: 150 };
@@ -38,9 +38,7 @@ export function helperPod(
     imagePullSecrets,
     ...pod,
   });
-  // The name is new each time, so that a pod of an interrupted deployment is not taken for this one.
-  const metadata = { name: `${name}-${purpose}-${randomBytes(3).toString('hex')}` };
-  return { apiVersion: 'v1', kind: 'Pod', metadata, spec };
+  return { apiVersion: 'v1', kind: 'Pod', metadata: { name: `${name}-${purpose}` }, spec };
 }
 
 export type HelperOutcome =
@@ -83,17 +81,20 @@ async function inZoneOfMachine(objects: ProjectObjects, pod: KubeObject): Promis
 /** Creates the pod, waits for its outcome, lets `read` see the pod, and deletes it. Rejects when the signal aborts. */
 export async function runHelperPod(
   objects: ProjectObjects,
-  pod: KubeObject,
+  template: KubeObject,
   signal: AbortSignal,
   read?: (ended: Pod) => Promise<void> | void,
 ): Promise<HelperOutcome> {
   const { client } = objects;
+  // The name is new each time, so that a pod of an interrupted deployment is not taken for this one.
+  const name = `${template.metadata.name}-${randomHex(client.random, 3)}`;
+  const pod = { ...template, metadata: { ...template.metadata, name } };
   const startMs = client.clock.monotonicMs();
   const check = async (): Promise<{
     readonly found?: Pod;
     readonly outcome: HelperOutcome | undefined;
   }> => {
-    const found = await objects.get<Pod>('Pod', pod.metadata.name);
+    const found = await objects.get<Pod>('Pod', name);
     if (found === undefined) return { outcome: { type: 'failed', message: 'its pod was deleted' } };
     return { found, outcome: helperOutcomeOf(found, client.clock.monotonicMs() - startMs) };
   };

@@ -40,8 +40,8 @@ export interface Resolution {
   readonly policy: string | undefined;
   /** Whether the user has agreed in advance to pass their registry logins on. */
   readonly passesLogins: boolean;
-  /** A signal for one pull, which aborts at its timeout. */
-  readonly signal: () => AbortSignal;
+  /** Runs one pull, whose signal aborts at the user's timeout. */
+  readonly inTime: <T>(pull: (signal: AbortSignal) => Promise<T>) => Promise<T>;
 }
 
 /** An image, and the first service that has it. */
@@ -57,7 +57,7 @@ interface Wanted {
 
 /** Each machine decides by its own architecture whether an image exists, so a mixed cluster is asked for each. */
 async function pull(resolution: Resolution, wanted: Wanted): Promise<Inspection> {
-  const { objects, architectures, signal } = resolution;
+  const { objects, architectures, inTime } = resolution;
   const { source, service, definitions, isDue, pods } = wanted;
   const hasLogin = (await storedLogins(objects)).some(({ server }) => matchesImage(server, source));
   const login = hasLogin &&
@@ -69,7 +69,9 @@ async function pull(resolution: Resolution, wanted: Wanted): Promise<Inspection>
     (pod) => isServing(pod) && pod.spec!.containers[0]!.name === service.name,
   )?.spec!.nodeName;
   const attempt = (policy: PullRequest['policy'], pod: Partial<PodSpec>): Promise<Inspection> =>
-    pullAndInspect(objects, { service, source, policy, pod: { ...login, ...pod } }, signal());
+    inTime((signal) =>
+      pullAndInspect(objects, { service, source, policy, pod: { ...login, ...pod } }, signal),
+    );
   const near = nodeName === undefined ? {} : { nodeName };
   if (
     definitions.every(({ pull_policy }) => pull_policy === 'never') &&

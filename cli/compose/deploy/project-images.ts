@@ -108,7 +108,7 @@ export async function recordedImages(
 
 /** Looks up the users and groups that the project names and that are not recorded yet, and records them. */
 async function addAccounts(
-  { objects, signal }: Resolution,
+  { objects, inTime }: Resolution,
   { project, images }: ProjectImages,
   translate: Translate,
 ): Promise<void> {
@@ -120,7 +120,8 @@ async function addAccounts(
     const name = recordedNameOf(project, key, image);
     const known = (await readKnownImages(objects)).get(name);
     if (known === undefined || accounts.every((one) => known.ids?.[one] !== undefined)) continue;
-    const ids = { ...known.ids, ...(await lookUpAccounts(objects, service, accounts, signal())) };
+    const found = await inTime((signal) => lookUpAccounts(objects, service, accounts, signal));
+    const ids = { ...known.ids, ...found };
     await rememberImages(objects, new Map([[name, { ...known, ids }]]));
   }
 }

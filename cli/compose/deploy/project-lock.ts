@@ -3,7 +3,6 @@
 // Both are one Lease in the project's namespace. A lock has expired when a waiter has seen no renewal for its duration,
 // so no two clocks are compared.
 
-import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import type { Lease } from 'kubernetes-types/coordination/v1.d.ts';
 import { visible } from '../../output/table.ts';
@@ -13,6 +12,7 @@ import { objectName, selectorOf } from '../translate/names.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { repeatUntilAborted } from '../../client/command-ports.ts';
 import { waitFor } from '../../client/waiting.ts';
+import { randomHex } from '../../../runtime/index.ts';
 
 const ORIGIN = 'skein.dev/compose-origin';
 const DURATION_SECONDS = 20;
@@ -95,9 +95,9 @@ export async function withProjectLock<Result>(
 ): Promise<Result> {
   const {
     project,
-    client: { clock },
+    client: { clock, random },
   } = objects;
-  const holder = `${hostname()}-${randomBytes(3).toString('hex')}`;
+  const holder = `${hostname()}-${randomHex(random, 3)}`;
   const lease = await acquire(objects, holder, terminal).catch((error: unknown) => {
     if (!isForbidden(error)) throw error;
   });

@@ -1,6 +1,5 @@
 // Pulls the images of a Compose project within the user's timeout, for a deployment or ahead of one.
 
-import { abortWithin } from '../../../runtime/index.ts';
 import { type Resolution, resolveImages } from './image-resolution.ts';
 import { architecturesOf } from './images.ts';
 import { pulledServices, recordedImages } from './project-images.ts';
@@ -11,6 +10,7 @@ import { refused } from '../../shell/failure.ts';
 import type { ProjectContext } from './project-objects.ts';
 import type { ServiceImage } from '../translate/service-image.ts';
 import { ensureNamespace } from './deployment.ts';
+import { withDeadline } from '../../client/waiting.ts';
 
 export interface PullOptions {
   readonly project: ComposeProject;
@@ -30,7 +30,6 @@ export async function withResolution<T>(
   work: (resolution: Resolution) => Promise<T>,
 ): Promise<T> {
   const architectures = await architecturesOf(objects, draft.zones.length > 0);
-  const signal = (): AbortSignal => abortWithin(terminal.interrupted, timeoutMs);
   try {
     return await work({
       objects,
@@ -40,7 +39,7 @@ export async function withResolution<T>(
       terminal,
       architectures,
       passesLogins,
-      signal,
+      inTime: (pull) => withDeadline(objects.client, terminal.interrupted, timeoutMs, pull),
     });
   } catch (error) {
     if (terminal.interrupted.aborted) throw refused('Interrupted. No service was changed.');

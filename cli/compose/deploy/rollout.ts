@@ -1,7 +1,6 @@
 // Rolls out the services of a Compose project in the order of `depends_on`, and rolls them back if one fails.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { abortWithin } from '../../../runtime/index.ts';
 import { listFindings } from '../../client/findings.ts';
 import { findingText } from '../../output/finding-text.ts';
 import { refused } from '../../shell/failure.ts';
@@ -31,7 +30,7 @@ import {
   predecessorsOf,
   runsAlone,
 } from './volume-handover.ts';
-import { cleanUp, waitFor } from '../../client/waiting.ts';
+import { cleanUp, waitFor, withDeadline } from '../../client/waiting.ts';
 import { waitOptionally } from './optional-wait.ts';
 
 const ROLLBACK_TIMEOUT_MS = 60_000;
@@ -300,12 +299,8 @@ async function prepare(rollout: Rollout, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Throws if a service fails, after printing its diagnosis and rolling back. */
-export async function rollOut(rollout: Rollout): Promise<void> {
-  const { app, terminal, timeoutMs } = rollout;
-  await prepare(rollout, abortWithin(terminal.interrupted, timeoutMs));
-  // The copy of a large folder must not use up the services' time.
-  const signal = abortWithin(terminal.interrupted, timeoutMs);
+async function replaceServices(rollout: Rollout, signal: AbortSignal): Promise<void> {
+  const { app, terminal } = rollout;
   // Every name resolves before the first pod starts.
   await applyChanged(
     rollout,
@@ -330,4 +325,14 @@ export async function rollOut(rollout: Rollout): Promise<void> {
   terminal.err(await diagnosisOf(rollout, service));
   const outcome = await rollbackText(rollout, await rollBack(rollout, tracked));
   throw refused(`${service.key} failed: ${reason}.${outcome}`);
+}
+
+/** Throws if a service fails, after printing its diagnosis and rolling back. */
+export async function rollOut(rollout: Rollout): Promise<void> {
+  const { objects, terminal, timeoutMs } = rollout;
+  // Each phase has the whole timeout: the copy of a large folder must not use up the services' time.
+  for (const phase of [prepare, replaceServices])
+    await withDeadline(objects.client, terminal.interrupted, timeoutMs, (signal) =>
+      phase(rollout, signal),
+    );
 }

@@ -1,8 +1,7 @@
 // Relays the WebSocket of the dashboard's terminal from `skein dashboard` to a peer, as the kubeconfig's user.
 
-import { WebSocket } from 'ws';
-import { headersOf, tlsOf } from '../../client/client.ts';
-import type { PeerAccess } from '../../client/kubeconfig/kubeconfig.ts';
+import type { WebSocket } from 'ws';
+import type { Client } from '../../client/client.ts';
 import { refusalOf } from '../../client/streams/exec-socket.ts';
 
 export const EXEC_PROTOCOL = 'v5.channel.k8s.io';
@@ -19,7 +18,7 @@ function forward(from: WebSocket, to: WebSocket): void {
 }
 
 /** A peer's refusal reaches the browser as the session's final Status, since a page cannot read a failed handshake. */
-export function relayExec(browser: WebSocket, peer: PeerAccess, path: string): void {
+export function relayExec(browser: WebSocket, client: Client, path: string): void {
   const fail = ({ message }: { readonly message: string }): void => {
     const status = JSON.stringify({ status: 'Failure', message });
     browser.send(Buffer.concat([Buffer.of(STATUS_CHANNEL), Buffer.from(status)]));
@@ -28,11 +27,10 @@ export function relayExec(browser: WebSocket, peer: PeerAccess, path: string): v
   };
   browser.on('error', () => browser.terminate());
   if (!EXEC_PATH.test(path)) return fail({ message: `${path} is not the exec path of a pod` });
-  const upstream = new WebSocket(`${peer.server.replace(/^http/, 'ws')}${path}`, [EXEC_PROTOCOL], {
-    ...tlsOf(peer),
-    headers: headersOf(peer),
-    handshakeTimeout: CONNECT_TIMEOUT_MS,
-    perMessageDeflate: false,
+  const upstream = client.openSocket({
+    path,
+    protocol: EXEC_PROTOCOL,
+    timeoutMs: CONNECT_TIMEOUT_MS,
   });
   browser.pause();
   browser.once('close', () => upstream.terminate());

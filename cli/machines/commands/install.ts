@@ -5,6 +5,8 @@ import { wrongUsage } from '../../shell/failure.ts';
 import { assertServices } from '../service/systemd.ts';
 import { installSyntax } from '../service/service-flags.ts';
 import { withRestoration } from '../../storage/restore-flags.ts';
+import { parseInstallation } from '../service/install-flags.ts';
+import { install } from '../service/installation.ts';
 
 export const installCommand: Command = {
   ...installSyntax,
@@ -23,10 +25,6 @@ export const installCommand: Command = {
       throw wrongUsage('--passphrase-file needs --restore FILE.', 'install');
     }
     assertServices('install', terminal);
-    const [{ parseInstallation }, { install }] = await Promise.all([
-      import('../service/install-flags.ts'),
-      import('../service/installation.ts'),
-    ]);
     const { request, merged } = await parseInstallation(args, terminal);
     await install(terminal, request, (options) =>
       withRestoration({ terminal, args: merged }, options),

@@ -1,24 +1,21 @@
 // `skein machines add`, `remove` and `reboot`: operations on machines, from another computer.
 
-import type { Connections } from '../ssh.ts';
+import { checkDestinations, type Connections, withConnections } from '../ssh.ts';
 import { peerFlags, type Command, type Invocation } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import type { Session } from '../../client/session.ts';
+import { openSession, type Session } from '../../client/session.ts';
 import { parsePassedFlags } from '../service/service-flags.ts';
 import { parseSeconds } from '../../shell/durations.ts';
+import { removeMachines } from '../removing.ts';
+import { rebootMachines } from '../rebooting.ts';
+import { addMachines } from '../adding.ts';
 
-async function overSsh(
-  invocation: Invocation,
+function overSsh(
+  { args, command, terminal }: Invocation,
   work: (connections: Connections) => Promise<void>,
 ): Promise<void> {
-  const { checkDestinations, openConnections } = await import('../ssh.ts');
-  checkDestinations(invocation.args.positionals, invocation.command.name);
-  const connections = openConnections(invocation.terminal);
-  try {
-    await work(connections);
-  } finally {
-    await connections.close();
-  }
+  checkDestinations(args.positionals, command.name);
+  return withConnections(terminal, work);
 }
 
 const add: Command = {
@@ -60,10 +57,6 @@ const add: Command = {
       );
     if (passed.text('name') !== undefined && args.positionals.length > 1)
       throw wrongUsage('--name is for one machine.', add.name);
-    const [{ addMachines }, { openSession }] = await Promise.all([
-      import('../adding.ts'),
-      import('../../client/session.ts'),
-    ]);
     // Here --zone may name a zone that does not exist yet.
     let opened: Session | undefined;
     const text = (name: string): string | undefined =>
@@ -97,7 +90,6 @@ const remove: Command = {
   examples: ['skein machines remove root@m3'],
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
-    const { removeMachines } = await import('../removing.ts');
     await overSsh(invocation, async (connections) =>
       removeMachines(await session(), terminal, {
         destinations: args.positionals,
@@ -131,7 +123,6 @@ const reboot: Command = {
         `--timeout ${JSON.stringify(timeout)} is not a time such as 15m.`,
         reboot.name,
       );
-    const { rebootMachines } = await import('../rebooting.ts');
     const { client } = await session();
     await rebootMachines({ client, terminal }, { names, stepTimeoutMs: seconds * 1_000 });
   },

@@ -5,6 +5,7 @@ import type { Command } from '../../shell/command.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
 import { handOverImages, leaveDataFlag } from '../../images/image-handover.ts';
 import { fetchForecast } from '../../output/forecast-text.ts';
+import { lostClaimRemedy } from '../../../actors/index.ts';
 
 const REJOIN_HINT =
   'If the machine still has its disk, keep the claims instead: see "Joining again as a new peer" in docs/guides/operations.md.\n';
@@ -17,7 +18,6 @@ async function lostClaimsText(client: Client, node: string): Promise<string> {
   const { claims = [] } =
     (await fetchForecast(client, 'machine', node).catch(() => undefined)) ?? {};
   if (claims.length === 0) return '';
-  const { lostClaimRemedy } = await import('../../../actors/index.ts');
   const failovers = claims
     .filter(({ loses }) => loses === 'recent')
     .map(

@@ -6,6 +6,7 @@ import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
 import { handOverOwnImages } from '../service/own-images.ts';
 import { assertServices, readUnit, removeUnit, UNIT } from '../service/systemd.ts';
 import { parseUnitFlags } from '../service/service-flags.ts';
+import { purge } from '../service/purge.ts';
 
 export const uninstallCommand: Command = {
   name: 'uninstall',
@@ -24,7 +25,6 @@ export const uninstallCommand: Command = {
     const unit = readUnit();
     const unitDirectory = parseUnitFlags(unit).text('data');
     if (args.isSet('purge') === true) {
-      const { purge } = await import('../service/purge.ts');
       return purge(terminal, { unitDirectory, isConfirmed: args.isSet('yes') === true });
     }
     if (unit === undefined) {

@@ -8,6 +8,9 @@ import type { Command } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { CURRENT_ROLLOUT } from '../../client/api/machine-resources.ts';
 import { parseUnitFlags } from '../service/service-flags.ts';
+import { awaitUpgrade, beginUpgrade, superviseUpgrade } from '../service/supervised-upgrade.ts';
+import { readArchives } from '../releases.ts';
+import { applyUpgrade } from '../upgrading.ts';
 
 const apply: Command = {
   name: 'upgrade apply',
@@ -31,10 +34,6 @@ const apply: Command = {
     const sshPattern = args.text('ssh');
     if (sshPattern !== undefined && !/\{(name|address)\}/.test(sshPattern))
       throw wrongUsage(`--ssh ${sshPattern} has neither {name} nor {address}.`, apply.name);
-    const [{ readArchives }, { applyUpgrade }] = await Promise.all([
-      import('../releases.ts'),
-      import('../upgrading.ts'),
-    ]);
     const releases = await readArchives(args.positionals, terminal);
     await applyUpgrade(await session(), terminal, { releases, sshPattern, report });
   },
@@ -73,8 +72,6 @@ export const upgradeLocalCommand: Command = {
         'This needs the single executable, on a machine where `skein install` has run.',
       );
     const dataDirectory = parseUnitFlags(unit).text('data') ?? defaultDataDirectory(terminal);
-    const { awaitUpgrade, beginUpgrade, superviseUpgrade } =
-      await import('../service/supervised-upgrade.ts');
     if (args.isSet('supervise') === true) return superviseUpgrade(dataDirectory, terminal);
     const [file, ...more] = args.positionals;
     if (file === undefined || more.length > 0)

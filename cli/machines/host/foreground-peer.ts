@@ -1,6 +1,6 @@
 // Runs a peer in the foreground until it is stopped.
 //
-//   starting --hostPeer--> ready --SIGTERM, SIGINT--> stopping --> exit 0
+//   starting --startOwnPeer--> ready --SIGTERM, SIGINT--> stopping --> exit 0
 //       |                    |                           └--second signal--> exit at once
 //       └--refused--> exit 1 └--the peer left--> exit 0, a part failed for good--> exit 1
 //   starting <--its replica was fenced, or safe mode is over-- starting, ready
@@ -11,7 +11,7 @@ import { delay, portsOf } from '../../client/command-ports.ts';
 import { asFailure, EXIT, refused } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { MEMBERSHIP_OVER_EXIT } from '../service/unit.ts';
-import { hostPeer, isMembershipOver, superviseProcess } from './peer-host.ts';
+import { isMembershipOver, startOwnPeer, superviseProcess } from './peer-host.ts';
 
 /** If a peer is stopped before it is ready, it has this long to finish its start and stop cleanly. */
 const START_GRACE_MS = 8_000;
@@ -53,7 +53,7 @@ export async function runPeer(
   options: HostOptions,
   stop: StopOptions,
 ): Promise<number> {
-  await superviseProcess(options);
+  superviseProcess(options);
   if (options.isService !== true) return hostUntilEnd(terminal, options, stop);
   const code = await hostUntilEnd(terminal, options, stop).catch((error: unknown) => {
     const { message, exitCode } = asFailure(error);
@@ -92,7 +92,9 @@ async function hostOnce(
   const abandoned = interrupted
     .then(() => delay(portsOf(terminal).clock, START_GRACE_MS, started.signal))
     .catch(() => undefined);
-  const hosted = await Promise.race([hostPeer(options), abandoned]).finally(() => started.abort());
+  const hosted = await Promise.race([startOwnPeer(options), abandoned]).finally(() =>
+    started.abort(),
+  );
   if (hosted === undefined) return EXIT.done;
   terminal.out(readyLine(hosted));
   const { zone, tiedTo } = hosted;

@@ -2,18 +2,19 @@
 
 import { access, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { StateSummary } from '../../../actors/index.ts';
-import type { Survey } from '../../../consensus/index.ts';
+import { makeAdministrator, summarizeState, type StateSummary } from '../../../actors/index.ts';
+import {
+  formatEpoch,
+  nodeDisk,
+  recoverLog,
+  rejoinLog,
+  surveyLog,
+  type Survey,
+} from '../../../consensus/index.ts';
 import { createSystemRandom } from '../../../runtime/index.ts';
 import { refused } from '../../shell/failure.ts';
 
 const logIn = (data: string): string => join(data, 'log');
-
-/** The recovery code is loaded only when needed, since most commands do not use it. */
-const load = async () => ({
-  consensus: await import('../../../consensus/index.ts'),
-  actors: await import('../../../actors/index.ts'),
-});
 
 export interface StoppedPeer {
   readonly survey: Survey;
@@ -25,33 +26,25 @@ export interface StoppedPeer {
 
 /** Errors: those of surveyLog; refused when the directory does not exist. */
 export async function surveyStopped(data: string): Promise<StoppedPeer> {
-  const { consensus, actors } = await load();
   return withData(data, async () => {
     const changedAt = await newestChange(logIn(data));
-    const survey = await consensus.surveyLog(consensus.nodeDisk(), logIn(data));
-    const state = actors.summarizeState(survey.view);
-    return { survey, state, changedAt, epoch: consensus.formatEpoch(survey.epoch) };
+    const survey = await surveyLog(nodeDisk(), logIn(data));
+    const state = summarizeState(survey.view);
+    return { survey, state, changedAt, epoch: formatEpoch(survey.epoch) };
   });
 }
 
 /** Resolves with the new epoch. Errors: those of recoverLog. */
 export async function recoverStopped(data: string): Promise<string> {
-  const { consensus, actors } = await load();
-  const { nodeDisk, recoverLog } = consensus;
-  const also = actors.makeAdministrator;
   const recovered = await withData(data, () =>
-    recoverLog(nodeDisk(), logIn(data), createSystemRandom(), undefined, also),
+    recoverLog(nodeDisk(), logIn(data), createSystemRandom(), undefined, makeAdministrator),
   );
-  return consensus.formatEpoch(recovered.epoch);
+  return formatEpoch(recovered.epoch);
 }
 
 /** Errors: those of rejoinLog. */
 export async function rejoinStopped(data: string, force: boolean): Promise<void> {
-  const { consensus } = await load();
-  const disk = consensus.nodeDisk();
-  await withData(data, () =>
-    consensus.rejoinLog(disk, logIn(data), createSystemRandom(), { force }),
-  );
+  await withData(data, () => rejoinLog(nodeDisk(), logIn(data), createSystemRandom(), { force }));
 }
 
 /** A running peer locks its data directory before it opens its Raft log, so this function takes the same lock. */
@@ -63,8 +56,7 @@ async function withData<T>(data: string, work: () => Promise<T>): Promise<T> {
       `There is no data directory ${data}: specify the peer's data directory with --data.`,
     );
   }
-  const { consensus } = await load();
-  const release = await consensus.nodeDisk().lock(data);
+  const release = await nodeDisk().lock(data);
   try {
     return await work();
   } finally {

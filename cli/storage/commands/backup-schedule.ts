@@ -5,7 +5,7 @@ import { parseSeconds } from '../../shell/durations.ts';
 import { isNotFound, wrongUsage } from '../../shell/failure.ts';
 import { givenPassphrase, passphraseFlag } from '../passphrase-flags.ts';
 import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';
-import type { BackupScheduleObject } from '../../../actors/index.ts';
+import { lockFor, newPassphrase, type BackupScheduleObject } from '../../../actors/index.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 import { scheduleBackups, unsavedText } from '../backup-schedule.ts';
 
@@ -50,7 +50,6 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
     throw wrongUsage(`--every ${JSON.stringify(every)} is not a time such as 6h or 7d.`, NAME);
   }
   const atSeconds = parseTime(args.text('at') ?? '00:00');
-  const { lockFor, newPassphrase } = await import('../../../actors/index.ts');
   const given = await givenPassphrase(args, terminal);
   const passphrase = given ?? newPassphrase();
   const secret = args.text('secret');

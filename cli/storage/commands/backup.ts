@@ -8,13 +8,13 @@ import { boundClaims } from '../claim-data.ts';
 import type { SavedClaim } from '../frozen-claim.ts';
 import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';
 import { assertReplaceable, backUpVolumes, writeBackup } from '../backup.ts';
+import { lockFor, newPassphrase, readBackupLabel } from '../../../actors/index.ts';
 
 async function backup({ args, terminal, session }: Invocation): Promise<number> {
   const [name, ...more] = args.positionals;
   if (name === undefined || more.length > 0) throw wrongUsage('Name one file to write.', 'backup');
   assertFreezeHasVolumes(args, 'backup');
   const path = resolve(terminal.directory, name);
-  const { lockFor, newPassphrase, readBackupLabel } = await import('../../../actors/index.ts');
   await assertReplaceable(path, name);
   const given = await givenPassphrase(args, terminal);
   const passphrase = given ?? newPassphrase();

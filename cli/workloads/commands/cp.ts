@@ -61,7 +61,7 @@ async function runThere(
     },
   });
   const streams = { input, out, err, interrupted: terminal.interrupted };
-  const code = await runExec(client.peer(), pathTo(path, argv, wants), streams);
+  const code = await runExec(client, pathTo(path, argv, wants), streams);
   return { code, error: stderr.trim() };
 }
 

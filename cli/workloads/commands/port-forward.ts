@@ -125,7 +125,7 @@ async function forward(
         terminal.out(`Handling connection for ${local.localPort}\n`);
         open.add(local);
         local.on('close', () => open.delete(local));
-        joinPort(client.peer(), withQuery(base, { ports: port }), local).then(
+        joinPort(client, withQuery(base, { ports: port }), local).then(
           (problem) => problem !== undefined && terminal.err(`${problem}\n`),
           reject,
         );

@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
-import { tlsOf } from '../../../cli/client/client.ts';
+import { tlsOf } from '../../../cli/client/https-transport.ts';
 import { startChild } from '../../../cli/machines/demo/child-peer.ts';
 import { readKubeconfig } from '../../../cli/client/kubeconfig/kubeconfig.ts';
 import { PROGRAM } from '../../program.ts';

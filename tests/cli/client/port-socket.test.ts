@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { WebSocketServer, type WebSocket } from 'ws';
+import { createClient } from '../../../cli/client/client.ts';
 import { joinPort } from '../../../cli/client/streams/port-socket.ts';
 
 /** A channel's first message begins with the port. */
@@ -16,9 +17,8 @@ async function endingAfter(end: (socket: WebSocket) => void): Promise<string | u
   await once(peer, 'listening');
   const server = `http://127.0.0.1:${(peer.address() as AddressInfo).port}`;
   const access = { name: 'peer', server, skipVerification: false, namespace: 'default' };
-  const listener = createServer(
-    (local) => void joinPort(access, '/', local).catch(() => undefined),
-  );
+  const api = createClient({ peers: [access], mayMoveOn: false, note: () => undefined });
+  const listener = createServer((local) => void joinPort(api, '/', local).catch(() => undefined));
   await once(listener.listen(0, '127.0.0.1'), 'listening');
   const client = connect((listener.address() as AddressInfo).port, '127.0.0.1');
   try {

@@ -3,7 +3,8 @@
 import { deepEqual, equal } from 'node:assert/strict';
 import { join } from 'node:path';
 import { WebSocket, type ClientOptions } from 'ws';
-import { createClient, tlsOf } from '../../../cli/client/client.ts';
+import { createClient } from '../../../cli/client/client.ts';
+import { tlsOf } from '../../../cli/client/https-transport.ts';
 import { startLocalServer } from '../../../cli/dashboard/local-server.ts';
 import { readKubeconfig } from '../../../cli/client/kubeconfig/kubeconfig.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';

@@ -150,6 +150,7 @@ describe('the transfer of files', () => {
     const client = withApi({
       json: () => Promise.resolve({ items }),
       clock: SYSTEM_PORTS.clock,
+      random: SYSTEM_PORTS.random,
     } as unknown as Client);
     const target = {
       client,

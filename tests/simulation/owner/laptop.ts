@@ -4,14 +4,15 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable, Writable } from 'node:stream';
 import type { CommandPorts } from '../../../cli/client/command-ports.ts';
+import type { BuilderPorts } from '../../../cli/compose/build/builder.ts';
+import type { SshPorts } from '../../../cli/machines/ssh.ts';
 import { runProgram } from '../../../cli/program.ts';
 import { withTimeout } from '../../../runtime/index.ts';
 import { NAMESPACE } from './applications.ts';
-import { ZONES } from './sequence.ts';
 import { createSimulatedApiTransport } from './simulated-api-transport.ts';
 import type { OwnerWorld } from './world.ts';
+import { recordCommand } from '../../command-coverage/command-log.ts';
 
-/** The owner presses Ctrl-C after this time. */
 const COMMAND_TIMEOUT_MS = 60_000;
 /** An interrupted command may still wait for a response, from each peer of a zone. */
 const INTERRUPT_TIMEOUT_MS = 100_000;
@@ -55,15 +56,26 @@ function kubeconfigOf({ machines }: OwnerWorld, zone: string): object {
   };
 }
 
+export interface LaptopOptions {
+  readonly programs?: Omit<SshPorts & BuilderPorts, keyof CommandPorts>;
+  /** When the owner presses Ctrl-C in the next command. Default: after one minute. */
+  readonly interruptAfterMs?: () => number;
+}
+
 /** `home` is an empty directory. */
-export function openLaptop(world: OwnerWorld, home: string): Laptop {
-  const { clock } = world;
+export function openLaptop(
+  world: OwnerWorld,
+  home: string,
+  { programs, interruptAfterMs = () => COMMAND_TIMEOUT_MS }: LaptopOptions = {},
+): Laptop {
+  const { clock, random } = world;
   const ports: CommandPorts = {
+    ...programs,
     clock,
+    random,
     createTransport: () => createSimulatedApiTransport(world),
-    loadModule: world.awaitRealWork,
   };
-  for (const zone of ZONES)
+  for (const zone of world.zones.zones.keys())
     writeFileSync(join(home, zone), JSON.stringify(kubeconfigOf(world, zone)));
   let commandCount = 0;
 
@@ -95,9 +107,11 @@ export function openLaptop(world: OwnerWorld, home: string): Laptop {
       setOutputPolicy: () => undefined,
       ports,
     });
-    const ctrlC = clock.setTimer(COMMAND_TIMEOUT_MS, () => interrupt.abort());
-    const exitCode = await withTimeout(clock, COMMAND_TIMEOUT_MS + INTERRUPT_TIMEOUT_MS, running);
+    const timeoutMs = interruptAfterMs();
+    const ctrlC = clock.setTimer(timeoutMs, () => interrupt.abort());
+    const exitCode = await withTimeout(clock, timeoutMs + INTERRUPT_TIMEOUT_MS, running);
     ctrlC.cancel();
+    recordCommand(line.split(' '), exitCode);
     world.note(
       `${zone}$ skein ${line} => ${exitCode}\n${output.trimEnd().replace(/^/gm, '      ')}`,
     );

@@ -1,7 +1,9 @@
 // The command line's transport in a simulation: hands each request to the API server of a simulated peer.
 
 import type { IncomingMessage } from 'node:http';
-import { PassThrough } from 'node:stream';
+import { duplexPair, PassThrough } from 'node:stream';
+import { WebSocket } from 'ws';
+import { zoneHttpAdapter } from '../../../actors/api/http/zone-http-adapter.ts';
 import { listPieces, type ApiResponse } from '../../../actors/api/request/api-request.ts';
 import {
   CONNECT_TIMEOUT_MS,
@@ -12,6 +14,7 @@ import {
 } from '../../../cli/client/api-transport.ts';
 import { zoneOfServerName } from '../../../cli/client/zones/zone-choice.ts';
 import type { PeerAccess } from '../../../cli/client/kubeconfig/kubeconfig.ts';
+import { createRingLogger } from '../../../runtime/index.ts';
 import { admin } from '../api-client.ts';
 import type { Life } from '../cluster.ts';
 import type { OwnerWorld } from './world.ts';
@@ -42,6 +45,11 @@ function writeBody(response: ApiResponse, body: PassThrough): void {
       return void body.end(response.text);
     case 'bytes':
       return void body.end(response.bytes);
+    case 'pieces':
+      return void body.end(Buffer.concat([...response.chunks]));
+    case 'stream':
+      response.stream.once('error', (error) => body.destroy(error)).pipe(body);
+      return void body.once('close', () => response.stream.destroy());
     case 'watch': {
       const stop = response.start({
         event: (event) => body.writable && body.write(`${JSON.stringify(event)}\n`),
@@ -82,9 +90,12 @@ export function createSimulatedApiTransport(world: OwnerWorld): ApiTransport {
       }
       const { host, peer } = life;
       const body = new PassThrough();
+      let isStreaming = false;
       const disconnect = (why: string): void => {
         reject(new ConnectionFailure(why, true));
-        body.end();
+        // Only a response that has begun has a reader, which must not take the cut for its end.
+        if (isStreaming) body.destroy(Object.assign(new Error(why), { code: 'ECONNRESET' }));
+        else body.end();
       };
       const watchConnection = (): void => {
         if (body.writableEnded || body.destroyed) return;
@@ -100,6 +111,7 @@ export function createSimulatedApiTransport(world: OwnerWorld): ApiTransport {
       const respond = (response: ApiResponse): void => {
         timeout.cancel();
         if (body.writableEnded) return;
+        isStreaming = response.type === 'stream';
         writeBody(response, body);
         resolve(messageOf(response, body));
       };
@@ -119,5 +131,28 @@ export function createSimulatedApiTransport(world: OwnerWorld): ApiTransport {
       host.schedule(LATENCY_MS, () => world.spawn(serve()));
     });
 
-  return { send, close: () => closing.abort() };
+  /** The peer's own HTTP server handles the upgrade, over a pipe. */
+  const openSocket: ApiTransport['openSocket'] = (access, { path, protocol }) => {
+    const [near, far] = duplexPair();
+    const life = lifeAt(world, access);
+    const watchConnection = (): void => {
+      if (
+        near.destroyed ||
+        far.destroyed ||
+        life?.host.status() === 'crashed' ||
+        life === undefined
+      ) {
+        near.destroy();
+        far.destroy();
+      } else clock.setTimer(RESET_INTERVAL_MS, watchConnection);
+    };
+    if (life?.peer !== undefined) {
+      const http = zoneHttpAdapter(life.host.clock, createRingLogger(clock, 1))(life.peer.gateway);
+      http.serve(far, { certificateUser: admin, isFromLightPeer: true });
+    }
+    clock.setTimer(RESET_INTERVAL_MS, watchConnection);
+    return new WebSocket(`ws://peer.test${path}`, [protocol], { createConnection: () => near });
+  };
+
+  return { send, openSocket, close: () => closing.abort() };
 }

@@ -1,11 +1,12 @@
-// The owner's three zones, and the loop that advances virtual time while the owner's script runs.
+// The owner's zones, and the loop that advances virtual time while the owner's script runs.
 
 import type { PeerTimeouts } from '../../../actors/peer/peer-options.ts';
-import { wait, type Clock } from '../../../runtime/index.ts';
+import { wait, type Clock, type Random } from '../../../runtime/index.ts';
 import { call, type ApiAnswer } from '../api-client.ts';
 import type { Cluster, Member } from '../cluster.ts';
 import { raiseZones, type TiedZones } from '../federated-zones.ts';
 import { ZONES, type Sequence, type Setup } from './sequence.ts';
+import { watchRealWork } from './real-work.ts';
 
 /** Longer than every failover, so that events keep the order that they have in production. */
 export const SHORT_STANDBY_TIMEOUT_MS = 70_000;
@@ -30,6 +31,7 @@ export interface OwnerWorld {
   readonly machines: readonly Machine[];
   /** The true time, which no fault stops. */
   readonly clock: Clock;
+  readonly random: Random;
   readonly sleep: (seconds: number) => Promise<void>;
   /** Polls the condition. False if it does not hold in time. */
   readonly waitFor: (
@@ -41,8 +43,6 @@ export interface OwnerWorld {
   readonly every: (seconds: number, act: () => Promise<void> | void) => void;
   /** Reads from a zone's public API. The status is 0 if no peer responds. */
   readonly get: (zone: string, path: string) => Promise<ApiAnswer>;
-  /** Virtual time stands still until the work is done. */
-  readonly awaitRealWork: <T>(work: Promise<T>) => Promise<T>;
   /** Lets a task run beside the script. An error of the task ends the run. */
   readonly spawn: (task: Promise<unknown>) => void;
   /** Ends the run with a violation. */
@@ -72,10 +72,22 @@ export async function openWorld(
 ): Promise<OwnerWorld> {
   const sizes = Object.fromEntries(ZONES.map((zone, index) => [zone, setup.machines[index] ?? 1]));
   const timeouts = timeoutsOf(setup);
-  const zones = await raiseZones(seed, sizes, { geoVolumes: true, timeouts });
+  return createWorld(await raiseZones(seed, sizes, { geoVolumes: true, timeouts }), { print });
+}
+
+export interface WorldOptions {
+  /** Receives the transcript. */
+  readonly print?: ((line: string) => void) | undefined;
+  /** Whether commands read and write real files, during which virtual time stands still. */
+  readonly usesFiles?: boolean;
+}
+
+export function createWorld(
+  zones: TiedZones,
+  { print, usesFiles = false }: WorldOptions,
+): OwnerWorld {
   const { simulation } = zones.world;
-  const { clock } = simulation.peer('owner');
-  const realWork: Promise<unknown>[] = [];
+  const { clock, random } = simulation.peer('owner');
   const errors: unknown[] = [];
   let violation: Violation | undefined;
 
@@ -94,11 +106,16 @@ export async function openWorld(
     let isDone = false;
     spawn(script().then(() => (isDone = true)));
     const hasEnded = (): boolean => isDone || violation !== undefined || errors.length > 0;
-    while (!hasEnded()) {
-      const until = (): boolean => hasEnded() || realWork.length > 0;
-      if (!(await simulation.run({ until, limitMs: RUN_LIMIT_MS })))
-        throw new Error("the owner's script does not end");
-      await Promise.allSettled(realWork.splice(0));
+    const realWork = usesFiles ? watchRealWork() : undefined;
+    const until = (): boolean => hasEnded() || realWork?.isRunning() === true;
+    try {
+      while (!hasEnded()) {
+        if (!(await simulation.run({ until, limitMs: RUN_LIMIT_MS })))
+          throw new Error("the owner's script does not end");
+        await realWork?.untilDone();
+      }
+    } finally {
+      realWork?.stopWatching();
     }
     if (errors.length > 0) throw errors[0];
     return violation;
@@ -110,6 +127,7 @@ export async function openWorld(
       cluster.members().map((member) => ({ zone, cluster, member })),
     ),
     clock,
+    random,
     sleep,
     waitFor: async (holds, timeoutSeconds, pollSeconds = POLL_SECONDS) => {
       for (let waited = 0; !holds() && waited < timeoutSeconds; waited += pollSeconds)
@@ -122,12 +140,6 @@ export async function openWorld(
       return member === undefined
         ? NO_ANSWER
         : call(zones.of(zone), member, { method: 'GET', path });
-    },
-    awaitRealWork: async (work) => {
-      realWork.push(work);
-      // The caller continues at this event, however long the work takes.
-      await sleep(0);
-      return work;
     },
     spawn,
     fail: (check, message) => {

@@ -41,6 +41,7 @@ import {
 } from './pod-directories.ts';
 import { createTrashDirectory, TRASH_NAME } from './trash-directory.ts';
 import { createHash } from 'node:crypto';
+import { tarArchives } from './volume-archive.ts';
 
 export interface NodeVolumeDiskOptions {
   /** Created with mode 0711. If the engine uses links instead of mounts, the pods' users must be able to reach it. */
@@ -265,6 +266,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
     undeleteClaim: (id, volume) =>
       inTurn(volume, () => trash.take(id, volume, join(claims, basename(volume)))),
     trash: trash.port,
+    archives: tarArchives,
     removeEmptyClaims: (wanted) =>
       attempt(async () => {
         for (const name of await readdir(claims).catch(() => [])) {

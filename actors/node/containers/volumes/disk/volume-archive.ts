@@ -6,6 +6,7 @@ import { PassThrough, type Readable } from 'node:stream';
 import { failed, ok, SkeinError, type Result } from '../../../../../runtime/index.ts';
 import { spawnUnprotected } from '../../../../objects/containers/processes/peer-protection.ts';
 import { TORN_MARK } from '../../../../objects/storage/torn-copy.ts';
+import type { VolumeArchives, VolumeFilling } from '../volume-archives.ts';
 
 const STDERR_LIMIT = 4_096;
 /** A client that fills a volume and sends nothing for this long is considered gone. */
@@ -86,30 +87,17 @@ function pack(path: string, isTorn: (sawChanges: boolean) => Promise<boolean>): 
   return packed;
 }
 
-/** Packs a snapshot or a frozen volume. The stream fails if files cannot be read. Owners are stored as numeric ids. */
-export const packVolume = (path: string): Readable =>
+const packVolume = (path: string): Readable =>
   pack(path, (sawChanges) => Promise.resolve(sawChanges));
 
-/**
- * Packs a volume to which pods may write, and marks the stream if it is torn. tar notices only a change to the file that
- * it is reading, but a change to any other file also makes the copy a mix of two states.
- */
-export function packLiveVolume(path: string): Readable {
+/** tar notices only a change to the file that it is reading, but a change to any other file also tears the copy. */
+function packLiveVolume(path: string): Readable {
   // Rounded up, since the clock has only milliseconds. tar takes longer than that to start.
   const sinceMs = Date.now() + 1;
   return pack(path, async (sawChanges) => sawChanges || hasChangedSince(path, sinceMs));
 }
 
-/** A volume that is being filled, chunk by chunk. */
-export interface VolumeFilling {
-  /** The bytes received so far. */
-  readonly hereBytes: () => number;
-  readonly add: (bytes: Uint8Array) => Promise<void>;
-  readonly finish: () => Promise<Result<unknown>>;
-}
-
-/** `over` is called once the filling has ended, whatever the outcome. */
-export function fillVolume(path: string, over: () => void): VolumeFilling {
+function fillVolume(path: string, over: () => void): VolumeFilling {
   const { child, ended, kill } = startTar(['--numeric-owner', '-C', path, '-xpf', '-']);
   let hereBytes = 0;
   const silence = setTimeout(kill, IDLE_TIMEOUT_MS);
@@ -133,3 +121,9 @@ export function fillVolume(path: string, over: () => void): VolumeFilling {
     },
   };
 }
+
+export const tarArchives: VolumeArchives = {
+  pack: packVolume,
+  packLive: packLiveVolume,
+  fill: fillVolume,
+};

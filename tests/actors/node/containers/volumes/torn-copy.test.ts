@@ -13,10 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import {
-  fillVolume,
-  packLiveVolume,
-} from '../../../../../actors/node/containers/volumes/disk/volume-archive.ts';
+import { tarArchives } from '../../../../../actors/node/containers/volumes/disk/volume-archive.ts';
 import { withTornCheck } from '../../../../../actors/objects/storage/torn-copy.ts';
 import { skipBecause } from '../../../../skip-because.ts';
 import { until } from '../../../../until.ts';
@@ -39,7 +36,7 @@ describe('the copy of a volume in use', () => {
 
   for (const changes of [false, true]) {
     it(`is ${changes ? 'torn if a file changes that tar is not reading' : 'good if nothing changes'}, and can be restored`, async () => {
-      const packed = packLiveVolume(join(directory, 'from'));
+      const packed = tarArchives.packLive(join(directory, 'from'));
       const startMs = Date.now();
       // tar blocks within the large file until the stream is read.
       await once(packed, 'readable');
@@ -48,7 +45,7 @@ describe('the copy of a volume in use', () => {
       let isTorn = false;
       const bytes = await buffer(withTornCheck(packed, () => void (isTorn = true)));
       assert.equal(isTorn, changes);
-      const filling = fillVolume(join(directory, 'to'), () => undefined);
+      const filling = tarArchives.fill(join(directory, 'to'), () => undefined);
       await filling.add(bytes);
       assert.ok((await filling.finish()).ok);
       assert.deepEqual(readdirSync(join(directory, 'to')), ['large', 'small']);

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { packVolume } from '../../../../../actors/node/containers/volumes/disk/volume-archive.ts';
+import { tarArchives } from '../../../../../actors/node/containers/volumes/disk/volume-archive.ts';
 import { TORN_MARK } from '../../../../../actors/objects/storage/torn-copy.ts';
 
 describe('the files of a volume', () => {
@@ -23,7 +23,7 @@ describe('the files of a volume', () => {
   const packed = (complaint: string): Promise<Buffer> => {
     const program = `#!/bin/sh\necho files\necho "tar: ./a: ${complaint}" >&2\nexit 1\n`;
     writeFileSync(join(directory, 'tar'), program, { mode: 0o755 });
-    return buffer(packVolume(directory));
+    return buffer(tarArchives.pack(directory));
   };
 
   it('may change while they are read, which marks the copy as torn', async () => {

@@ -1,0 +1,69 @@
+// The Compose commands in virtual time: builds, rollouts and rollbacks, with Ctrl-C and lost machines.
+
+import assert from 'node:assert/strict';
+import { runOnSite } from './site.ts';
+
+const POD_NAMES = 'get pods -o name';
+
+describe('a Compose project on simulated machines', () => {
+  it('is deployed, changed, rolled back, stopped and removed, and its database keeps every write', () =>
+    runOnSite({ aws: 2 }, async ({ skein, skeinFails, write, database }) => {
+      assert.match(await skein('compose config'), /registry.test\/db:1/);
+      assert.match(await skein('compose up -d'), /built web \(1 layer, 1 sent\)/);
+      await database.expectWriting();
+      assert.match(await skein('deploy'), /0 sent\)\nno changes/);
+      const webImage = (): Promise<string> =>
+        skein('get deployment web -o jsonpath={.spec.template.spec.containers[0].image}');
+      const first = await webImage();
+
+      write('Dockerfile', 'CMD simulate polite memory=20\n');
+      assert.match(await skein('deploy'), /update +web: image/);
+      const second = await webImage();
+      write('Dockerfile', 'CMD simulate exit=1 after=10\n');
+      assert.match(await skeinFails('deploy'), /Rolled back to the previous version: web/);
+      assert.equal(await webImage(), second);
+      assert.match(await skein('compose history'), /^2 .*update web/m);
+      await skein('compose rollback');
+      assert.equal(await webImage(), first);
+
+      assert.match(await skein('compose pull db'), /db .*(unchanged|up to date)/);
+      const before = await skein(POD_NAMES);
+      await skein('compose restart db');
+      assert.notEqual(await skein(POD_NAMES), before);
+      await skein('compose stop db');
+      assert.equal(database.machine(), undefined);
+      await skein('compose start db');
+      await database.expectWriting();
+      assert.match(await skein('compose ps'), /^db +running/m);
+      await skein('compose exec -T db simulate exit=0');
+      await skeinFails('compose exec -T db simulate exit=3');
+
+      assert.match(await skein('compose down'), /kept +volume data/);
+      write('Dockerfile', 'CMD simulate polite\n');
+      await skein('deploy');
+      await database.expectWriting();
+      await skein('compose down -v');
+      assert.match(await skein('volumes trash'), /shop +data /);
+      await skein('volumes undelete data');
+      await skein('deploy');
+      await database.expectWriting();
+    }));
+
+  it('is completed by a second deployment after Ctrl-C, while a machine is down', () =>
+    runOnSite({ aws: 3 }, async ({ skein, skeinFails, machines, member, database, world }) => {
+      assert.match(await skeinFails('deploy', { interruptAfterMs: 150 }), /Interrupted/);
+      machines.cutPower(member('aws-p01'));
+      await world.sleep(30);
+      await skein('deploy');
+      await database.expectWriting();
+      assert.doesNotMatch(await skein(POD_NAMES), /-(pull|copy)-/);
+    }));
+
+  it('fails at its timeout in virtual time, if a service never becomes ready', () =>
+    runOnSite({ aws: 1 }, async ({ skein, skeinFails, world }) => {
+      await skein('cordon aws-p01');
+      const startMs = world.clock.monotonicMs();
+      assert.match(await skeinFails('deploy --timeout 5s'), /after 5 s \(--timeout\)/);
+      assert.ok(world.clock.monotonicMs() - startMs < 10_000);
+    }));
+});

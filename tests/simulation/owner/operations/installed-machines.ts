@@ -1,0 +1,173 @@
+// Gives simulated machines what `skein install` gives real ones: images, all storage classes, moves and reboots.
+
+import { zoneHttpAdapter } from '../../../../actors/api/http/zone-http-adapter.ts';
+import type { MachineMaintenance } from '../../../../actors/node/upgrade/machine-maintenance.ts';
+import { evictThrough, leaveZone } from '../../../../actors/peer/leaving.ts';
+import type { PeerPorts } from '../../../../actors/peer/peer-ports.ts';
+import type { PeerParts } from '../../../../actors/resources/peer-parts.ts';
+import { createSeededRandom, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import type { Result } from '../../../../runtime/index.ts';
+import type { Cluster, Life, Member } from '../../cluster.ts';
+import type { SimulatedMachine } from '../../machine.ts';
+import {
+  createSimulatedArchives,
+  createSimulatedCopier,
+  type SimulatedFiles,
+} from '../../simulated-files.ts';
+import { hostResources } from './host-resources.ts';
+import { createSimulatedLoadedBlobs } from './simulated-blobs.ts';
+import { createSimulatedImageEngine, type SimulatedImageEngine } from './simulated-image-engine.ts';
+import type { SimulatedRegistry } from './simulated-registry.ts';
+import { createSimulatedReplicaDevices, type MachineDevices } from './simulated-replica-devices.ts';
+
+const BOOT_MS = 15_000;
+/** A peer that has left sends its response before it exits. */
+const EXIT_DELAY_MS = 100;
+
+export interface InstalledMachine {
+  /** The volumes of all classes. */
+  readonly files: SimulatedFiles;
+  readonly engine: SimulatedImageEngine;
+  readonly replicas: MachineDevices;
+  readonly releases: MachineMaintenance['blobs'];
+  boots: number;
+}
+
+export interface InstalledMachines {
+  readonly of: (member: Member) => InstalledMachine;
+  readonly extendPorts: (ports: PeerPorts, member: Member, life: Life) => PeerPorts;
+  readonly cutPower: (member: Member) => void;
+  readonly boot: (member: Member) => void;
+}
+
+export const zoneOf = ({ name }: Member): string => name.slice(0, name.lastIndexOf('-'));
+
+function geoFiles({ snapshots }: SimulatedMachine): SimulatedFiles {
+  const readSnapshot = (path: string): readonly number[] | undefined => {
+    const [, id = '', name = ''] = /^\/simulated\/geo\/(.+)\/snapshots\/(.+)$/.exec(path) ?? [];
+    return snapshots.readSnapshot(id, name);
+  };
+  return {
+    read: (path) => snapshots.read(path) ?? readSnapshot(path),
+    append: (path, value) => snapshots.write(path, value, { bytes: 16 }),
+  };
+}
+
+function combineFiles(classes: readonly SimulatedFiles[]): SimulatedFiles {
+  const classOf = (path: string): SimulatedFiles | undefined =>
+    classes.find(({ read }) => read(path) !== undefined);
+  return {
+    read: (path) => classOf(path)?.read(path),
+    append: (path, value) => classOf(path)?.append(path, value) === true,
+  };
+}
+
+/** `clusterOf` is first called when a machine reboots or leaves. */
+export function createInstalledMachines(
+  seed: number,
+  registry: SimulatedRegistry,
+  clusterOf: (member: Member) => Cluster,
+): InstalledMachines {
+  const addReplicaDevices = createSimulatedReplicaDevices(createSeededRandom(`replicas ${seed}`));
+  const machines = new Map<Member, InstalledMachine>();
+
+  const install = ({ name, machine }: Member): InstalledMachine => {
+    const replicas = addReplicaDevices(name);
+    return {
+      files: combineFiles([machine.volumes.files, geoFiles(machine), replicas.files]),
+      engine: createSimulatedImageEngine(registry),
+      replicas,
+      releases: createSimulatedLoadedBlobs(),
+      boots: 1,
+    };
+  };
+  const of = (member: Member): InstalledMachine => {
+    const machine = machines.get(member) ?? install(member);
+    machines.set(member, machine);
+    return machine;
+  };
+  const boot = (member: Member): void => {
+    of(member).boots++;
+    of(member).replicas.setPower(true);
+    clusterOf(member).start(member);
+  };
+  const reboot = async (member: Member): Promise<void> => {
+    const cluster = clusterOf(member);
+    await cluster.stop(member, 'shutdown');
+    of(member).replicas.setPower(false);
+    cluster.simulation.schedule(BOOT_MS, () => boot(member));
+  };
+
+  const maintenanceOf = (member: Member): MachineMaintenance => ({
+    rebootRefusal: undefined,
+    upgradeRefusal: 'a simulated peer has no executable',
+    architecture: 'x64',
+    boot: `${member.name}/${of(member).boots}`,
+    blobs: of(member).releases,
+    executable: async () => ({ digest: '', installedAtMs: 0 }),
+    readExecutable: () => undefined,
+    lastUpgrade: async () => undefined,
+    install: async () => failed(new SkeinError('unsupported', 'upgrades are not simulated')),
+    reboot: async () => ok(clusterOf(member).simulation.schedule(0, () => void reboot(member))),
+  });
+
+  const leave = async (
+    member: Member,
+    { peer, host }: Life,
+    parts: PeerParts,
+    leavesData: boolean,
+  ): Promise<Result<void>> => {
+    if (peer === undefined) return failed(new SkeinError('unavailable', 'the peer is starting'));
+    const evict = evictThrough(peer.gateway, member.name);
+    const left = await leaveZone(member.name, parts, evict, host.clock, leavesData);
+    if (!left.ok) return left;
+    const cluster = clusterOf(member);
+    member.standing = 'gone';
+    cluster.simulation.schedule(EXIT_DELAY_MS, () => cluster.crash(member));
+    return left;
+  };
+
+  const extendPorts: InstalledMachines['extendPorts'] = (ports, member, life) => {
+    const { clock, log, machine, pods, api } = ports;
+    const { files, engine, replicas } = of(member);
+    const maintenance = maintenanceOf(member);
+    const description = { ...machine.description, bootId: maintenance.boot };
+    const host = { name: member.name, zone: zoneOf(member), clock, log };
+    return {
+      ...ports,
+      machine: { ...machine, description, maintenance },
+      pods: {
+        ...pods,
+        createDriver: (range) => engine.withImages(pods.createDriver(range)),
+        createVolumeDisk: (driver) => ({
+          ...pods.createVolumeDisk(driver),
+          archives: createSimulatedArchives(files),
+        }),
+        images: engine.ports,
+        fileCopier: createSimulatedCopier(files, clock),
+        replicaDevices: replicas.devices,
+      },
+      api: {
+        ...api,
+        zoneHttp: zoneHttpAdapter(clock, log),
+        extras: (parts) => [
+          ...(api.extras(parts) ?? []),
+          ...hostResources(parts, {
+            ...host,
+            leave: (leavesData) => leave(member, life, parts, leavesData),
+          }),
+        ],
+      },
+    };
+  };
+
+  return {
+    of,
+    extendPorts,
+    boot,
+    cutPower: (member) => {
+      clusterOf(member).crash(member, 'power');
+      of(member).replicas.setPower(false);
+    },
+  };
+}

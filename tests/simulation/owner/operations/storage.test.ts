@@ -1,0 +1,72 @@
+// Volume moves, protection, backups and restores in virtual time. The site checks each start of the database.
+
+import assert from 'node:assert/strict';
+import { runOnSite } from './site.ts';
+
+const PASSPHRASE = '--passphrase-file passphrase';
+
+const otherMachine = (name: string | undefined): string =>
+  name === 'aws-p02' ? 'aws-p03' : 'aws-p02';
+
+describe("a database's volume on simulated machines", () => {
+  it('moves to another machine and back, also after Ctrl-C', () =>
+    runOnSite({ aws: 3 }, async ({ skein, skeinFails, database }) => {
+      await skein('deploy');
+      await database.expectWriting();
+      const first = database.machine();
+      const move = `volumes move data --to ${otherMachine(first)}`;
+      assert.match(await skeinFails(move, { interruptAfterMs: 500 }), /The move goes on/);
+      const [, cleanup = ''] =
+        /old data stays until you run: skein (.*)/.exec(await skein(move)) ?? [];
+      await database.expectWriting();
+      assert.equal(database.machine(), otherMachine(first));
+      await skein(cleanup);
+      await skein(`volumes move data --to ${first}`);
+      await database.expectWriting();
+      assert.equal(database.machine(), first);
+    }));
+
+  it('survives the loss of its machine after `protect --survive machine`', () =>
+    runOnSite({ aws: 3 }, async ({ skein, machines, member, database }) => {
+      await skein('deploy');
+      await database.expectWriting();
+      const protect = 'protect shop --survive machine';
+      assert.match(await skein(protect), /copied to a replicated volume[^]*loses no data/);
+      assert.doesNotMatch(await skein(protect), /copied/);
+      await database.expectWriting();
+      const lost = database.machine();
+      machines.cutPower(member(lost));
+      await database.expectWriting();
+      assert.notEqual(database.machine(), lost);
+    }));
+
+  it('is protected against the loss of a zone, moves there, and is deployed again while spread', () =>
+    runOnSite({ aws: 1, office: 1, paris: 1 }, async ({ skein, write, database }) => {
+      await skein('deploy');
+      await database.expectWriting();
+      assert.match(await skein('protect shop --survive zone'), /copied to a geo-replicated volume/);
+      assert.match(await skein('move shop --to paris'), /nothing was lost/);
+      await database.expectWriting();
+      assert.equal(database.machine(), 'paris-p01');
+      write('Dockerfile', 'CMD simulate polite memory=20\n');
+      assert.match(await skein('deploy'), /update +web: image/);
+      await database.expectWriting();
+    }));
+
+  it('comes back from a backup after its namespace and the trash are gone', () =>
+    runOnSite({ aws: 2 }, async ({ skein, write, database }) => {
+      await skein('deploy');
+      await database.expectWriting();
+      write('passphrase', 'a passphrase of some length');
+      const saved = database.writeCount();
+      assert.match(
+        await skein(`backup all --volumes ${PASSPHRASE}`),
+        /Saved the data of claim shop\/data/,
+      );
+      await skein('delete namespace shop');
+      await skein('volumes purge --all --yes');
+      database.giveUpAfter(saved);
+      await skein(`restore all --namespace shop ${PASSPHRASE}`);
+      await database.expectWriting();
+    }));
+});
