@@ -31,6 +31,7 @@ import {
   volumeReports,
 } from './volume-reports.ts';
 import { templateClaims } from './template-claims.ts';
+import { awaitsDeletion } from './unreplicated-records.ts';
 import { hasGeoClass } from './writer-workloads.ts';
 import {
   lacksData,
@@ -188,6 +189,12 @@ export function zoneRefusal(
   const self = ownZone(records);
   if (self === undefined || isEphemeral(claim)) return undefined;
   const { namespace, name } = claim.metadata;
+  // The new home zone's mirror has brought the claim back, but not its volume.
+  if (
+    !hasVolume(claim) &&
+    awaitsDeletion(records, { kind: 'PersistentVolumeClaim', namespace, name })
+  )
+    return `persistentvolumeclaim "${name}" was deleted while this zone was cut off, which the home zone is about to learn`;
   if (primaryZoneOf(view, records, claim) !== undefined) {
     const primary = primaryOf(records, namespace)!;
     const why =

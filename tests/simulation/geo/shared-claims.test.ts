@@ -105,6 +105,23 @@ describe("a Deployment's geo-replicated claim", () => {
     await restartsWithAllWrites('paris');
   });
 
+  it('stays when a cut-off home zone has deleted it, while the database went on writing', async () => {
+    shop.isolate('aws');
+    await shop.until(
+      'the home zone has moved',
+      () => spreadOf(shop.peer('office').store.view, 'shop')?.home !== 'aws',
+    );
+    await shop.send('DELETE', `${APPS}/deployments/db`);
+    await shop.send('DELETE', `${CLAIMS}/data`);
+    await shop.until('aws lacks the claim', () => claimIn('aws') === undefined);
+    shop.zones.heal();
+    const database = (): unknown => shop.view('office').get('Deployment', 'shop', 'db');
+    await shop.until("the Deployment's deletion is replayed", () => database() === undefined);
+    await shop.zones.pass(20_000);
+    assert.ok(isEverywhere());
+    assert.equal(shop.holders('office').length, 1);
+  });
+
   it('is rescued while it is Terminating, as the upgrade guide says', async () => {
     await shop.send('DELETE', `${CLAIMS}/data`);
     await shop.until('the claim is Terminating', () => isEnding(claimIn('office')!));

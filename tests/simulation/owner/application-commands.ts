@@ -26,14 +26,16 @@ const deleteWorkload: OwnerCommand = ({ laptop, apps, undoSteps }, { args: [app 
 
 /** Runs `volumes undelete`, and follows its advice. Resolves with whether the owner need not repeat it. */
 const finishUndeletion: OwnerCommand = async (owner, { args: [app = ''], zone }) => {
-  const { laptop, checker, apps } = owner;
+  const { laptop, checker, apps, unreplicatedDeletions } = owner;
   const { isDone, output } = await checker.undelete(app, () =>
     laptop.run(zone, `volumes undelete ${claimNameOf(app)} --timeout 30s`),
   );
   const hasNoCopy = output.includes('The trash has no copy of claim');
   if (hasNoCopy) checker.expectNoCopy(app);
   const isOver = isDone || hasNoCopy || output.includes('exists, so nothing was changed');
-  if (isOver && apps.get(app) === 'undeleting') apps.set(app, hasNoCopy ? 'absent' : 'created');
+  if (isDone || hasNoCopy) unreplicatedDeletions.delete(app);
+  if (isOver && apps.get(app) === 'undeleting' && !unreplicatedDeletions.has(app))
+    apps.set(app, hasNoCopy ? 'absent' : 'created');
   const [, advice] = /(?:first run|Run) `?skein ((?:move|spread) [\w -]+)/.exec(output) ?? [];
   if (advice !== undefined) await laptop.skein(zone, advice);
   return isOver;
@@ -50,6 +52,7 @@ const erase: OwnerCommand = async (owner, call) => {
   const line = `delete pvc/${claimNameOf(app)} --ignore-not-found`;
   const isDeleted = await checker.giveUp(app, async () => {
     const { isDone, output } = await laptop.run(zone, line);
+    if (output.includes('has this write')) owner.unreplicatedDeletions.add(app);
     const [, advice] = /run: skein (delete pv .+)/.exec(output) ?? [];
     return advice === undefined ? isDone : laptop.skein(zone, advice);
   });
@@ -59,7 +62,7 @@ const erase: OwnerCommand = async (owner, call) => {
 
 /** Creates the claim only if the owner has never created it, or has deleted it. A lost claim must stay missing. */
 const apply: OwnerCommand = async (owner, call) => {
-  const { laptop, checker, apps, undoSteps } = owner;
+  const { laptop, checker, apps, undoSteps, unreplicatedDeletions } = owner;
   const [app = ''] = call.args;
   if (!apps.has(app)) apps.set(app, 'absent');
   undoSteps.add(`apply ${app}`);
@@ -67,11 +70,16 @@ const apply: OwnerCommand = async (owner, call) => {
   if (apps.get(app) === 'undeleting' && !(await finishUndeletion(owner, call))) return false;
   if (apps.get(app) === 'absent') {
     checker.forgetTrash(app);
-    if (!isStatefulSet(app) && !(await laptop.skein(call.zone, 'apply -f -', claimManifest(app))))
-      return false;
-    if (apps.get(app) === 'absent') apps.set(app, 'created');
+    const applied = isStatefulSet(app)
+      ? undefined
+      : await laptop.run(call.zone, 'apply -f -', claimManifest(app));
+    if (applied?.isDone === false) return false;
+    if (applied?.output.includes(' created') !== false) unreplicatedDeletions.delete(app);
+    if (apps.get(app) === 'absent' && !unreplicatedDeletions.has(app)) apps.set(app, 'created');
   }
-  return laptop.skein(call.zone, 'apply -f -', workloadManifest(app));
+  const isApplied = await laptop.skein(call.zone, 'apply -f -', workloadManifest(app));
+  // The owner repeats this step while the claim may still disappear.
+  return isApplied && !unreplicatedDeletions.has(app);
 };
 
 /** Brings an erased claim back from the trash, and then its workload. */

@@ -91,4 +91,10 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
       '40251 files goal: isolate writer-machine 50; isolate writer-machine 5; wait end-1; wait 3; spread aws,office,paris; wait 3; erase files; wait 15; unspread @paris; wait 15',
     found: 'a late deletion takes the claim from under a workload that has failed over',
   },
+  {
+    sequence:
+      '50338 files: erase files; wait 15; erase files @paris; wait 3; undelete files @office; wait end-1; isolate writer-machine 120; wait 45; erase files @aws; wait 3; undelete files @office; wait 1; drop-standby files @aws; wait 1; move paris; wait 1',
+    found:
+      'a returning home zone starts the workload on an empty volume before it replays the deletion',
+  },
 ];

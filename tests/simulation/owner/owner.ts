@@ -17,6 +17,11 @@ export interface Owner {
   readonly chooseZone: ZoneChooser;
   /** The applications that must run in the end, each with the state of its claim as the owner has requested it. */
   readonly apps: Map<string, ClaimState>;
+  /**
+   * The applications whose claim was deleted with the warning that only one zone has the write, and has not been
+   * created since. A claim of that name may be the old one, which the deletion has yet to reach.
+   */
+  readonly unreplicatedDeletions: Set<string>;
   /** The steps that undo the owner's stops, cordons and evacuations. A failed command may have taken effect, too. */
   readonly undoSteps: Set<string>;
   /** The zones whose machines the owner has turned off permanently, or is about to. */

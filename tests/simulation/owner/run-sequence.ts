@@ -59,6 +59,7 @@ export async function runSequence(
       outages: createOutages(world),
       chooseZone: createZoneChooser(world, retiredZones),
       apps: new Map(),
+      unreplicatedDeletions: new Set(),
       undoSteps: new Set(),
       retiredZones,
     };

@@ -34,7 +34,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { ObjectKey } from '../../../kinds/kinds.ts';
 import { acceptedPrefix, conflictsPrefix, needsPrefix } from './mirror-conflict.ts';
 import { takenPrefix } from './former-home.ts';
-import { unreplicatedPrefix } from './unreplicated-writes.ts';
+import { unreplicatedPrefix } from '../../../objects/federation/unreplicated-records.ts';
 import { MISSING_DEPENDENCIES_DUTY } from './missing-dependencies.ts';
 import { MIRRORING_DUTY } from './mirror-writer.ts';
 

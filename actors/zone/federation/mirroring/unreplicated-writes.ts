@@ -1,48 +1,25 @@
 // Unreplicated writes: writes of a former home zone that its successor never saw. They are recorded when the former
 // home zone returns, so that nothing is lost unnoticed.
 
-import { z } from 'zod';
-import { defineRecords, type KeyValue, type StoreView } from '../../../../consensus/index.ts';
-import { isObject } from '../../../../runtime/index.ts';
+import type { KeyValue, StoreView } from '../../../../consensus/index.ts';
 import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { isMirrorable } from '../../../objects/federation/mirrored-kinds.ts';
-import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import { originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { deletedUids, recordsDeletions } from '../../../objects/federation/deletion-records.ts';
 import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
 import type { Change } from './change-stream.ts';
 import { rangesOf, type Takeover } from './former-home.ts';
 import { rangeOf } from './published-keys.ts';
-
-/** The key prefix of unreplicated writes, followed by the object's store key. */
-export const unreplicatedPrefix = `${zonesPrefix}late`;
+import {
+  unreplicatedPrefix,
+  unreplicatedRecords,
+  type UnreplicatedWrite,
+} from '../../../objects/federation/unreplicated-records.ts';
 
 /** Unreplicated writes are retained for a week. */
 const RETENTION_MS = 7 * 86_400_000;
-
-const objectSchema = z.custom<KubernetesObject>(isObject);
-
-const unreplicatedWriteSchema = z.object({
-  /** The zone that took over as the home zone. */
-  home: z.string(),
-  foundAtMs: z.number(),
-  /** The object as the new home zone knew it; absent if it was created later, or that revision is compacted. */
-  before: objectSchema.optional(),
-  /** The object as it was in this zone; absent if it was deleted. */
-  after: objectSchema.optional(),
-  /** The revisions at which the store's history has `before` and `after`, with a Secret's data. Absent in 0.2.0. */
-  revisions: z.object({ before: z.number(), after: z.number() }).exactOptional(),
-  /** Set if the object was created after the last revision that the new home zone had mirrored. */
-  isNew: z.literal(true).exactOptional(),
-  /** Set for a deletion of which this zone has a record. Below format level 5, the object was merely missing. */
-  isRecorded: z.literal(true).exactOptional(),
-  /** Why the write was not replayed at the new home zone; absent until a replay has been attempted. */
-  why: z.string().exactOptional(),
-});
-export type UnreplicatedWrite = Readonly<z.infer<typeof unreplicatedWriteSchema>>;
-const unreplicatedRecords = defineRecords(unreplicatedPrefix, unreplicatedWriteSchema);
 
 /** The fields that users write. */
 export function userFieldsOf(object: KubernetesObject): object {

@@ -33,13 +33,11 @@ import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import type { Change } from './change-stream.ts';
 import type { MirrorFacts } from './missing-objects.ts';
 import { mirrorOf } from './mirrored-object.ts';
+import { rangeAt, storedUnreplicatedWrites, userFieldsOf } from './unreplicated-writes.ts';
 import {
-  rangeAt,
-  storedUnreplicatedWrites,
   unreplicatedPrefix,
-  userFieldsOf,
   type UnreplicatedWrite,
-} from './unreplicated-writes.ts';
+} from '../../../objects/federation/unreplicated-records.ts';
 
 export interface ReplayedWrite {
   readonly home: string;
