@@ -4,7 +4,7 @@ import { fromDockerLine } from './compose/project-flags.ts';
 import { parseArguments } from './shell/arguments.ts';
 import type { Command, Invocation } from './shell/command.ts';
 import { commandGroups, commands } from './command-table.ts';
-import { asFailure, CommandFailure, EXIT, wrongUsage } from './shell/failure.ts';
+import { asFailure, CommandFailure, EXIT, UsageFailure, wrongUsage } from './shell/failure.ts';
 import { commandHelp, programHelp, shortHelp } from './shell/help.ts';
 import { kubectlLine } from './shell/kubectl-line.ts';
 import { leadingLength } from './shell/leading-flags.ts';
@@ -106,15 +106,18 @@ const isHelp = (words: readonly string[]): boolean => {
 function askedBy(command: Command, args: Arguments, context?: string): Pick<Arguments, 'text'> {
   const zone = command.flags['zone'] === undefined ? args.text('zone') : undefined;
   if (zone === ALL_ZONES && zoneModeOf(command.name) === undefined) {
-    throw wrongUsage(
-      `\`skein ${command.name}\` supports only one zone: use --zone NAME.`,
-      command.name,
-    );
+    throw wrongUsage(`\`skein ${command.name}\` supports only one zone: use --zone NAME.`);
   }
   // The dashboard always shows all zones.
   const asked = command.name === 'dashboard' && zone === ALL_ZONES ? undefined : zone;
   const defaults: Readonly<Record<string, string | undefined>> = { context };
   return { text: (name) => (name === 'zone' ? asked : (args.text(name) ?? defaults[name])) };
+}
+
+function failureText(failure: CommandFailure, command: Command | undefined): string {
+  if (!(failure instanceof UsageFailure)) return failure.message;
+  const help = command === undefined ? 'skein --help' : `skein ${command.name} --help`;
+  return `${failure.message}\nRun \`${help}\` for usage.`;
 }
 
 /** Runs the command once, with the session that `open` returns when the command asks for one. */
@@ -133,7 +136,7 @@ async function invoke(
       const failure = withZoneRemedy(asFailure(error));
       if (failure.exitCode === EXIT.unreachable) throw failure;
       failed ||= failure.exitCode;
-      terminal.err(`skein: ${about}${failure.message}\n`);
+      terminal.err(`skein: ${about}${failureText(failure, command)}\n`);
     },
     hasFailed: () => failed !== EXIT.done,
   };
@@ -147,12 +150,13 @@ async function invoke(
 }
 
 /** Prints the failure, and returns its exit code. */
-function failWith(terminal: Terminal, error: unknown): number {
-  const { message, exitCode } = withZoneRemedy(asFailure(error));
+function failWith(terminal: Terminal, error: unknown, command: Command | undefined): number {
+  const failure = withZoneRemedy(asFailure(error));
+  const { exitCode } = failure;
   const isInterrupted =
     terminal.interrupted.aborted &&
     (!(error instanceof CommandFailure) || exitCode === EXIT.unreachable);
-  terminal.err(`skein: ${isInterrupted ? 'Interrupted.' : message}\n`);
+  terminal.err(`skein: ${isInterrupted ? 'Interrupted.' : failureText(failure, command)}\n`);
   return exitCode;
 }
 
@@ -174,13 +178,14 @@ async function runCommand({ command, words }: Found, raw: Terminal): Promise<num
     format: args.text('output'),
     run: (zone, own) =>
       invoke({ command, args, terminal: own }, async () => sessionIn(session, zone)).catch(
-        (error: unknown) => failWith(own, error),
+        (error: unknown) => failWith(own, error, command),
       ),
   }).finally(session.close);
 }
 
 /** Runs a command line, given without the program's name. Never rejects. */
 export async function runProgram(line: readonly string[], terminal: Terminal): Promise<number> {
+  let command: Command | undefined;
   try {
     const [first] = line;
     if (line.length === 1 && (first === '--version' || first === '-v')) {
@@ -201,12 +206,13 @@ export async function runProgram(line: readonly string[], terminal: Terminal): P
       return isHelp(line) ? EXIT.done : EXIT.usage;
     }
     const found = findCommand(ordered, terminal);
+    command = found.command;
     if (isHelp(found.words)) {
-      terminal.out(helpAbout(found.command.name.split(' ')));
+      terminal.out(helpAbout(command.name.split(' ')));
       return EXIT.done;
     }
     return await runCommand(found, terminal);
   } catch (error) {
-    return failWith(escapedTerminal(terminal), error);
+    return failWith(escapedTerminal(terminal), error, command);
   }
 }

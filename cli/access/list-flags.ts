@@ -8,7 +8,7 @@ import type { Invocation } from '../shell/command.ts';
 import { cellText, formatTable } from '../output/table.ts';
 import { documentOf, formatValue, outputFormat } from '../output/object-output.ts';
 import { requireAccessApi } from './revocation.ts';
-import { wrongUsage } from '../shell/failure.ts';
+import { expectNoArguments } from '../shell/argument-checks.ts';
 
 export const listFlags: FlagDefinitions = {
   output: { short: 'o', value: 'FORMAT', help: 'json, yaml or name' },
@@ -27,8 +27,8 @@ export async function printList<T extends ApiObject>(
   { command: { name }, args, terminal, session }: Invocation,
   listing: Listing<T>,
 ): Promise<void> {
-  if (args.positionals.length > 0) throw wrongUsage(`\`skein ${name}\` takes no arguments.`, name);
-  const format = outputFormat(args.text('output'), name);
+  expectNoArguments(args, `\`skein ${name}\` takes no arguments.`);
+  const format = outputFormat(args.text('output'));
   const { client } = await session();
   const items = await requireAccessApi(client, listing.list(client.api));
   if (format === 'json' || format === 'yaml') {

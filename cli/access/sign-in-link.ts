@@ -55,7 +55,7 @@ export const pinsIn = (link: string): readonly string[] | undefined =>
 
 export async function openLink(link: string): Promise<OpenedLink> {
   if (!link.startsWith('https://') || !URL.canParse(link))
-    throw wrongUsage('Specify the link that you were given. It begins with https://.', 'login');
+    throw wrongUsage('Specify the link that you were given. It begins with https://.');
   const { origin: server, hostname: name } = new URL(link);
   const pins = pinsIn(link);
   const invitation = invitationIn(link);

@@ -163,13 +163,9 @@ function kindsOf(resources: Resources, args: string): readonly Resource[] {
 }
 
 /** Parses `KIND`, `KIND NAME…`, `KIND/NAME…` and `KIND,KIND`. Throws a usage error when they are mixed. */
-export function targetsOf(
-  resources: Resources,
-  args: readonly string[],
-  command: string,
-): readonly Target[] {
+export function targetsOf(resources: Resources, args: readonly string[]): readonly Target[] {
   const [first, ...names] = args;
-  if (first === undefined) throw wrongUsage('Specify a kind, such as pods.', command);
+  if (first === undefined) throw wrongUsage('Specify a kind, such as pods.');
   if (!args.some((arg) => arg.includes('/'))) {
     const kinds = kindsOf(resources, first);
     if (names.length === 0) return kinds.map((resource) => ({ resource, name: '' }));
@@ -180,7 +176,6 @@ export function targetsOf(
     if (kind === undefined || name === undefined || kind === '' || name === '' || more.length > 0) {
       throw wrongUsage(
         `${JSON.stringify(arg)} is not KIND/NAME; names and KIND/NAME cannot be mixed.`,
-        command,
       );
     }
     return { resource: resources.named(kind), name };

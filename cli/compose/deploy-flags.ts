@@ -2,8 +2,7 @@
 
 import type { FlagDefinition } from '../shell/flags.ts';
 import type { Invocation } from '../shell/command.ts';
-import { parseSeconds } from '../shell/durations.ts';
-import { wrongUsage } from '../shell/failure.ts';
+import { secondsFlag } from '../shell/argument-checks.ts';
 
 const DEFAULT_TIMEOUT = '10m';
 
@@ -16,9 +15,5 @@ export const timeoutFlag: FlagDefinition = {
   help: `how long a pull, and the rollout, may take (default: ${DEFAULT_TIMEOUT})`,
 };
 
-export function timeoutOf({ args, command }: Invocation): number {
-  const timeout = args.text('timeout') ?? DEFAULT_TIMEOUT;
-  const seconds = parseSeconds(timeout);
-  if (!seconds) throw wrongUsage(`--timeout ${timeout} is not a time such as 2m.`, command.name);
-  return seconds * 1_000;
-}
+export const timeoutOf = ({ args }: Invocation): number =>
+  secondsFlag(args, 'timeout', DEFAULT_TIMEOUT) * 1_000;

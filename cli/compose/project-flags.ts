@@ -44,12 +44,11 @@ export const projectFlags: FlagDefinitions = {
   },
 };
 
-function environmentOf({ args, terminal, command }: Invocation): string | undefined {
+function environmentOf({ args, terminal }: Invocation): string | undefined {
   const name = args.text('environment') ?? (terminal.environment['SKEIN_ENVIRONMENT'] || undefined);
   if (name === undefined || /^[a-z\d]([-a-z\d]{0,20}[a-z\d])?$/.test(name)) return name;
   throw wrongUsage(
     `The environment ${JSON.stringify(name)} must be a short name of lower-case letters, digits and "-", such as staging.`,
-    command.name,
   );
 }
 

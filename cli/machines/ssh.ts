@@ -61,14 +61,13 @@ export const quote = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`;
 
 /** A destination that begins with a dash would be an option of `ssh`. */
-export function checkDestinations(destinations: readonly string[], command: string): void {
-  if (destinations.length === 0)
-    throw wrongUsage('Name a machine as for ssh, such as root@m1.', command);
+export function checkDestinations(destinations: readonly string[]): void {
+  if (destinations.length === 0) throw wrongUsage('Name a machine as for ssh, such as root@m1.');
   const wrong = destinations.find(
     (one, at) => !/^[^\s-]\S*$/.test(one) || destinations.indexOf(one) < at,
   );
   if (wrong !== undefined)
-    throw wrongUsage(`${JSON.stringify(wrong)} is repeated, or is not [USER@]HOST.`, command);
+    throw wrongUsage(`${JSON.stringify(wrong)} is repeated, or is not [USER@]HOST.`);
 }
 
 interface Exit {

@@ -4,11 +4,10 @@ import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import { closestTo } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { listEverywhere } from '../client/own-namespaces.ts';
-import { pathOf } from '../client/resources.ts';
 import type { Session } from '../client/session.ts';
-import type { ApiList, ApiObject } from '../client/watch.ts';
+import type { ApiObject } from '../client/watch.ts';
 import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
-import { withQuery } from '../client/api/collection.ts';
+import { collectionOf } from '../client/any-kind.ts';
 
 /** A pod comes first, because a bare name means a pod in kubectl. */
 const KINDS = ['pod', 'deployment', 'statefulset', 'daemonset', 'cronjob', 'job', 'service'];
@@ -21,12 +20,9 @@ async function listVisible(
   name?: string,
 ): Promise<readonly ApiObject[]> {
   const resource = (await session.resources()).named(kind);
-  const list = async (within: string): Promise<readonly ApiObject[]> => {
-    const path = withQuery(pathOf(resource, within), {
-      fieldSelector: name && `metadata.name=${name}`,
-    });
-    return (await session.client.json<ApiList>({ path })).items;
-  };
+  const query = { fieldSelector: name && `metadata.name=${name}` };
+  const list = (within: string): Promise<readonly ApiObject[]> =>
+    collectionOf(session.client, resource, within).list({ query });
   try {
     return namespace === '' ? (await listEverywhere(session, list)).items : await list(namespace);
   } catch (error) {

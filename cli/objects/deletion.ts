@@ -1,12 +1,13 @@
 // Deletes objects of any kind, and waits until they are gone.
 
 import type { Client } from '../client/client.ts';
-import { asFailure, isNotFound } from '../shell/failure.ts';
+import { asFailure } from '../shell/failure.ts';
 import { fullName, pathOf, type Resource } from '../client/resources.ts';
 import { deletionObstacle, waitUntil, type ApiObject } from '../client/watch.ts';
 import { findOriginal } from '../client/zones/original-object.ts';
 import type { OperationContext } from '../client/session.ts';
 import { waitFor } from '../client/waiting.ts';
+import { collectionOf } from '../client/any-kind.ts';
 
 const POLL_INTERVAL_MS = 500;
 
@@ -28,11 +29,9 @@ export async function deleteObject(
   target: DeleteTarget,
   body: object,
 ): Promise<Deletion> {
-  const path = pathOf(target.resource, target.namespace, target.name);
-  const found = await client.json<ApiObject>({ path }).catch((error: unknown) => {
-    if (!isNotFound(error)) throw error;
-  });
-  const response = await client.json<ApiObject>({ method: 'DELETE', path, body });
+  const objects = collectionOf(client, target.resource, target.namespace);
+  const found = await objects.find(target.name);
+  const response = await objects.delete(target.name, { body });
   return { ...target, uid: found?.metadata?.uid, response };
 }
 

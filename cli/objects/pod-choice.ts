@@ -1,11 +1,11 @@
 // Finds the pods that an argument names: one pod, or the pods of a workload.
 
 import { asFailure, isNotFound, refused, wrongUsage } from '../shell/failure.ts';
-import { pathOf } from '../client/resources.ts';
 import type { Session } from '../client/session.ts';
 import type { ApiObject } from '../client/watch.ts';
 import { elsewhereText, findNamed } from './bare-names.ts';
 import type { Stored } from '../../actors/index.ts';
+import { collectionOf } from '../client/any-kind.ts';
 
 interface Expression {
   readonly key: string;
@@ -79,7 +79,7 @@ export async function findPods(
   const resource = resources.named(kind!);
   let object: ApiObject;
   try {
-    object = await client.json<ApiObject>({ path: pathOf(resource, namespace, name) });
+    object = await collectionOf(client, resource, namespace).get(name);
   } catch (error) {
     if (!isNotFound(error) || target.includes('/')) throw error;
     const [named] = await findNamed(session, name, namespace);

@@ -10,11 +10,11 @@ import type { Asked } from './object-selection.ts';
  * The objects in the files of -f, or else the objects that the arguments name. Throws a usage error if both are given.
  */
 export async function askedObjects(invocation: Invocation): Promise<readonly Asked[]> {
-  const { args, command } = invocation;
+  const { args } = invocation;
   const isByFile = args.texts('filename').length > 0;
   const isEverywhere = args.isSet('all-namespaces') === true;
   if (isByFile && args.positionals.length > 0) {
-    throw wrongUsage('Give -f FILE or KIND NAME, not both.', command.name);
+    throw wrongUsage('Give -f FILE or KIND NAME, not both.');
   }
   if (isByFile) {
     const placed = await filedObjects(invocation);
@@ -25,9 +25,9 @@ export async function askedObjects(invocation: Invocation): Promise<readonly Ask
     }));
   }
   const session = await invocation.session();
-  const targets = targetsOf(await session.resources(), args.positionals, command.name);
+  const targets = targetsOf(await session.resources(), args.positionals);
   if (isEverywhere && targets.some(({ name, resource }) => name !== '' && resource.namespaced)) {
-    throw wrongUsage('A name cannot be combined with -A: omit one of them.', command.name);
+    throw wrongUsage('A name cannot be combined with -A: omit one of them.');
   }
   const namespace = isEverywhere ? '' : session.namespace;
   return targets.map((target) => ({ ...target, namespace }));
@@ -39,5 +39,5 @@ export async function askedByName(invocation: Invocation): Promise<readonly Aske
   const unnamed = all.find(({ name }) => name === '');
   if (unnamed === undefined) return all;
   const { plural, singular } = unnamed.resource;
-  throw wrongUsage(`Specify ${plural} by name: ${singular}/NAME.`, invocation.command.name);
+  throw wrongUsage(`Specify ${plural} by name: ${singular}/NAME.`);
 }

@@ -39,7 +39,7 @@ export function writeOptionsOf({ args, terminal, command }: Invocation): WriteOp
   const dryRun = DRY_RUNS.find((one) => one === given);
   if (dryRun === undefined) {
     const known = DRY_RUNS.join(', ');
-    throw wrongUsage(`--dry-run=${given} is invalid: use one of ${known}.`, command.name);
+    throw wrongUsage(`--dry-run=${given} is invalid: use one of ${known}.`);
   }
   const format = args.text('output') ?? '';
   const options = { command: command.name, directory: terminal.directory };

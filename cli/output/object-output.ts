@@ -10,10 +10,10 @@ export type OutputFormat = 'table' | 'wide' | 'json' | 'yaml' | 'name';
 const FORMATS: readonly string[] = ['wide', 'json', 'yaml', 'name'];
 
 /** Parses the value of -o. Throws a usage error for an unknown format. */
-export function outputFormat(given: string | undefined, command: string): OutputFormat {
+export function outputFormat(given: string | undefined): OutputFormat {
   if (given === undefined || given === '') return 'table';
   if (FORMATS.includes(given)) return given as OutputFormat;
-  throw wrongUsage(`-o ${given} is not a format: use ${FORMATS.join(', ')}.`, command);
+  throw wrongUsage(`-o ${given} is not a format: use ${FORMATS.join(', ')}.`);
 }
 
 /** Formats any value as a document. */

@@ -33,12 +33,12 @@ interface PrinterOptions {
 }
 
 /** Runs a parser for a flag's text, and names the flag in its errors. */
-export function readingPath<T>(text: string, command: string, read: () => T): T {
+export function readingPath<T>(text: string, read: () => T): T {
   try {
     return read();
   } catch (error) {
     if (!(error instanceof TemplateError)) throw error;
-    throw wrongUsage(`${text}: ${error.message}.`, command);
+    throw wrongUsage(`${text}: ${error.message}.`);
   }
 }
 
@@ -52,15 +52,14 @@ function asking<T>(text: string, ask: () => T): T {
   }
 }
 
-function templatePrinter(text: string, { command }: PrinterOptions): ObjectPrinter {
+function templatePrinter(text: string): ObjectPrinter {
   if (!text.includes('{')) {
     throw wrongUsage(
       `-o jsonpath=${text} has no expression: put it in braces, as in ` +
         `jsonpath='{${text.startsWith('.') ? '' : '.'}${text}}'.`,
-      command,
     );
   }
-  const segments = readingPath(`-o jsonpath=${text}`, command, () => parseTemplate(text));
+  const segments = readingPath(`-o jsonpath=${text}`, () => parseTemplate(text));
   return {
     print: (objects, isOne) =>
       asking(text, () => fillTemplate(segments, documentOf(objects, isOne))),
@@ -99,13 +98,13 @@ function columnPrinter(columns: readonly Column[], withHeader: boolean): ObjectP
   };
 }
 
-const columnsOf = (pairs: readonly (readonly [string, string])[], command: string): Column[] =>
+const columnsOf = (pairs: readonly (readonly [string, string])[]): Column[] =>
   pairs.map(([header, path]) => ({
     header,
-    path: readingPath(path, command, () => parseLoosePath(path)),
+    path: readingPath(path, () => parseLoosePath(path)),
   }));
 
-function readColumns(text: string, command: string): readonly Column[] {
+function readColumns(text: string): readonly Column[] {
   const pairs = text.split(/,(?=[^,:()[\]]*:)/).map((part): [string, string] => {
     const colon = part.indexOf(':');
     if (colon > 0 && colon < part.length - 1) {
@@ -113,23 +112,19 @@ function readColumns(text: string, command: string): readonly Column[] {
     }
     throw wrongUsage(
       `-o custom-columns: ${JSON.stringify(part)} is not NAME:PATH, such as NODE:.spec.nodeName.`,
-      command,
     );
   });
-  return columnsOf(pairs, command);
+  return columnsOf(pairs);
 }
 
 /** The first line of the file contains the headers, and the second one the paths below them. */
-function readColumnFile(text: string, command: string): readonly Column[] {
+function readColumnFile(text: string): readonly Column[] {
   const [names = [], paths = []] = text
     .trim()
     .split('\n')
     .map((line) => line.trim().split(/\s+/));
   if (names.length === paths.length) {
-    return columnsOf(
-      names.map((name, index) => [name, paths[index]!]),
-      command,
-    );
+    return columnsOf(names.map((name, index) => [name, paths[index]!]));
   }
   throw refused(`The file has ${names.length} column names and ${paths.length} paths.`);
 }
@@ -144,12 +139,12 @@ function fileText(path: string, directory: string): string {
 
 /** Makes the printer for a value of -o. Throws a usage error for an unknown format. */
 export function objectPrinter(given: string, options: PrinterOptions): ObjectPrinter {
-  const { command, directory, withHeader = true } = options;
+  const { directory, withHeader = true } = options;
   const [, format = given, value = ''] = /^([a-z-]+)=(.*)$/s.exec(given) ?? [];
   if (value === '' && /^(jsonpath|custom-columns)/.test(format)) {
     const example = format.startsWith('jsonpath') ? "'{.metadata.name}'" : 'NAME:.metadata.name';
     const needed = format.endsWith('-file') ? 'FILE' : example;
-    throw wrongUsage(`-o ${format} needs a value: ${format}=${needed}.`, command);
+    throw wrongUsage(`-o ${format} needs a value: ${format}=${needed}.`);
   }
   switch (format) {
     case 'json':
@@ -157,17 +152,16 @@ export function objectPrinter(given: string, options: PrinterOptions): ObjectPri
     case 'name':
       return { print: (objects, isOne) => formatObjects(objects, format, isOne) };
     case 'jsonpath':
-      return templatePrinter(value, options);
+      return templatePrinter(value);
     case 'jsonpath-file':
-      return templatePrinter(fileText(value, directory), options);
+      return templatePrinter(fileText(value, directory));
     case 'custom-columns':
-      return columnPrinter(readColumns(value, command), withHeader);
+      return columnPrinter(readColumns(value), withHeader);
     case 'custom-columns-file':
-      return columnPrinter(readColumnFile(fileText(value, directory), command), withHeader);
+      return columnPrinter(readColumnFile(fileText(value, directory)), withHeader);
     default:
       throw wrongUsage(
         `-o ${given} is not a format: use ${options.hasTables === true ? 'wide, ' : ''}${OBJECT_FORMATS}.`,
-        command,
       );
   }
 }

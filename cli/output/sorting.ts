@@ -31,8 +31,8 @@ function compare(one: Key, other: Key): number {
 }
 
 /** Parses the path of --sort-by. Throws a usage error if the path is invalid. */
-export function sortingBy(text: string, command: string): Sorting {
-  const path = readingPath(`--sort-by ${text}`, command, () => parseLoosePath(text));
+export function sortingBy(text: string): Sorting {
+  const path = readingPath(`--sort-by ${text}`, () => parseLoosePath(text));
   return {
     sort: (all, objectOf) => {
       const keyed = all.map((one) => ({ one, key: keyOf(path, objectOf(one), text) }));

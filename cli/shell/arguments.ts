@@ -64,17 +64,17 @@ function checkFlag(command: CommandSyntax, flags: FlagDefinitions, token: Option
   if (flag === undefined) {
     const meant = closestTo(name, Object.keys(flags), String);
     const hint = meant === undefined ? '' : ` Did you mean --${meant}?`;
-    throw wrongUsage(`\`skein ${command.name}\` has no flag ${rawName}.${hint}`, command.name);
+    throw wrongUsage(`\`skein ${command.name}\` has no flag ${rawName}.${hint}`);
   }
   if (flag.value === undefined) {
     if (value === undefined) return;
-    throw wrongUsage(`The flag --${name} ${of} takes no value.`, command.name);
+    throw wrongUsage(`The flag --${name} ${of} takes no value.`);
   }
   // The next word may be another flag instead of a value.
   const isDashed = inlineValue === false && value.length > 1 && value.startsWith('-');
   if (value !== undefined && !isDashed) return;
   const remedy = isDashed ? `; write --${name}=VALUE if it begins with a dash` : '';
-  throw wrongUsage(`The flag --${name} ${of} needs a value${remedy}.`, command.name);
+  throw wrongUsage(`The flag --${name} ${of} needs a value${remedy}.`);
 }
 
 function parse(command: CommandSyntax, flags: FlagDefinitions, argv: readonly string[]) {
@@ -116,7 +116,6 @@ export function parseArguments(command: CommandSyntax, given: readonly string[])
     if (value !== undefined && repeatable !== true && texts(name).length > 1) {
       throw wrongUsage(
         `--${name} was given ${texts(name).length} times: ${texts(name).join(', ')}. Give it once.`,
-        command.name,
       );
     }
   }
@@ -130,10 +129,7 @@ export function parseArguments(command: CommandSyntax, given: readonly string[])
       const text = texts(name).at(-1);
       if (text === undefined) return undefined;
       if (!/^\d{1,9}$/.test(text)) {
-        throw wrongUsage(
-          `--${name} must be a whole number, not ${JSON.stringify(text)}.`,
-          command.name,
-        );
+        throw wrongUsage(`--${name} must be a whole number, not ${JSON.stringify(text)}.`);
       }
       return Number(text);
     },

@@ -26,11 +26,10 @@ export async function confirmUnless(
   isConfirmed: boolean,
   terminal: Terminal,
   question: string,
-  command: string,
 ): Promise<void> {
   if (isConfirmed) return;
   if (!terminal.isInteractive)
-    throw wrongUsage('Cannot ask for confirmation without a terminal: add --yes.', command);
+    throw wrongUsage('Cannot ask for confirmation without a terminal: add --yes.');
   await confirm(terminal, question);
 }
 

@@ -35,11 +35,10 @@ export interface ApiStatus {
 export const refused = (message: string, status?: ApiStatus): CommandFailure =>
   new CommandFailure(EXIT.refused, message, status);
 
-/** An error in the command line; the message refers to the help of `command`. */
-export const wrongUsage = (message: string, command = ''): CommandFailure => {
-  const help = ['skein', command, '--help'].filter((word) => word !== '').join(' ');
-  return new CommandFailure(EXIT.usage, `${message}\nRun \`${help}\` for usage.`);
-};
+/** An error in the command line. The program adds where the help of the running command is. */
+export class UsageFailure extends CommandFailure {}
+
+export const wrongUsage = (message: string): UsageFailure => new UsageFailure(EXIT.usage, message);
 
 /** No peer could be reached. */
 export const unreachablePeer = (message: string, cause?: unknown): CommandFailure =>

@@ -13,7 +13,7 @@ export async function readToken(args: Arguments, terminal: Terminal): Promise<st
   const text = args.text('token');
   const file = args.text('token-file');
   if (text !== undefined && file !== undefined) {
-    throw wrongUsage('Give --token or --token-file, not both.', 'join');
+    throw wrongUsage('Give --token or --token-file, not both.');
   }
   if (file !== undefined && file !== '-') return readTokenFile(resolve(terminal.directory, file));
   if (text !== '-' && file !== '-') return text?.trim();
@@ -33,8 +33,8 @@ function readTokenFile(path: string): string {
   return token;
 }
 
-export function priceOf(args: Arguments, command = 'up'): string | undefined {
+export function priceOf(args: Arguments): string | undefined {
   const price = args.text('price');
   if (price === undefined || /^\d{1,9}(\.\d{1,9})?$/.test(price)) return price;
-  throw wrongUsage(`--price ${JSON.stringify(price)} is not an amount such as 0.12.`, command);
+  throw wrongUsage(`--price ${JSON.stringify(price)} is not an amount such as 0.12.`);
 }

@@ -37,7 +37,6 @@ export async function withRestoration(
   if (options.join !== undefined) {
     throw wrongUsage(
       'A cluster is restored on one peer, and the others join it afterwards: omit --join or the address.',
-      'up',
     );
   }
   const file = resolve(terminal.directory, given);
@@ -55,7 +54,6 @@ async function agree(terminal: Terminal): Promise<void> {
   if (!terminal.isInteractive) {
     throw wrongUsage(
       'Cannot ask for confirmation without a terminal: add --yes if the old machines are gone.',
-      'up',
     );
   }
   await confirm(terminal, QUESTION);

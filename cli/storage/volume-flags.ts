@@ -13,9 +13,9 @@ export const volumeFlags: FlagDefinitions = {
   },
 };
 
-export function assertFreezeHasVolumes(args: Invocation['args'], command: string): void {
+export function assertFreezeHasVolumes(args: Invocation['args']): void {
   if (args.isSet('freeze') === true && args.isSet('volumes') !== true) {
-    throw wrongUsage('--freeze needs --volumes.', command);
+    throw wrongUsage('--freeze needs --volumes.');
   }
 }
 

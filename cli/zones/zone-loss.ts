@@ -105,7 +105,7 @@ async function confirmLoss(
       `Namespaces that are not spread to this zone are unknown here. Those that only ${zone} had are lost.\n` +
       `${zone} will be removed from the federation. Make sure that its machines are off: a zone that is only cut off goes on by itself.\n`,
   );
-  await confirmUnless(isConfirmed, terminal, `Give up ${zone}? Type yes: `, 'zones lost');
+  await confirmUnless(isConfirmed, terminal, `Give up ${zone}? Type yes: `);
 }
 
 /** The removal of a home zone is refused until its lease has expired. */

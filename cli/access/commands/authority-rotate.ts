@@ -5,10 +5,11 @@
 
 import type { Client } from '../../client/client.ts';
 import type { Command } from '../../shell/command.ts';
-import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
+import { EXIT, refused } from '../../shell/failure.ts';
 import type { AuthorityRotation } from '../../../actors/index.ts';
 import type { OperationContext } from '../../client/session.ts';
 import { waitFor } from '../../client/waiting.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const NAME = 'authority rotate';
 const POLL_INTERVAL_MS = 500;
@@ -66,9 +67,7 @@ export const authorityRotateCommand: Command = {
   asksPeer: true,
   examples: ['skein authority rotate', 'skein authority rotate --finish'],
   run: async ({ args, terminal, session }) => {
-    if (args.positionals.length > 0) {
-      throw wrongUsage('`skein authority rotate` takes no arguments.', NAME);
-    }
+    expectNoArguments(args, '`skein authority rotate` takes no arguments.');
     const finish = args.isSet('finish') === true;
     const { client } = await session();
     if (finish) await checkKubeconfig(client);

@@ -22,9 +22,9 @@ export const certificateRevokeCommand: Command = {
   asksPeer: true,
   examples: ['skein certificate list', 'skein certificate revoke 3f9a0c1d5e7b2468'],
   run: async (invocation) => {
-    const { args, terminal, command } = invocation;
+    const { args, terminal } = invocation;
     if (args.positionals.length === 0)
-      throw wrongUsage('Specify an id: `skein certificate list` shows them.', command.name);
+      throw wrongUsage('Specify an id: `skein certificate list` shows them.');
     const { client } = await invocation.session();
     await eachOf(invocation, args.positionals, async (id) => {
       await revoke({ client, terminal }, 'clientCertificates', id);

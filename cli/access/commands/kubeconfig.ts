@@ -40,7 +40,7 @@ export const kubeconfigCommand: Command = {
     if (given !== undefined && (server === undefined || zones.length < 2)) {
       const why =
         server === undefined ? 'is not HOST:PORT' : 'is for the contexts of several zones';
-      throw wrongUsage(`--server ${given} ${why}.`, 'kubeconfig');
+      throw wrongUsage(`--server ${given} ${why}.`);
     }
     const use = args.isSet('internal') === true ? 'internal' : 'elsewhere';
     if (zones.length < 2) return terminal.out(await contextsByPeer(client, use));

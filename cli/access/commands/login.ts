@@ -5,6 +5,7 @@ import type { Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { freshSession } from '../oidc-login.ts';
 import { EXEC_VERSION, OIDC_RETURN_PORT, logIn } from '../logging-in.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 export const loginCommand: Command = {
   name: 'login',
@@ -24,8 +25,7 @@ export const loginCommand: Command = {
   asksPeer: false,
   examples: ['skein login LINK', 'skein login https://skein.example.org'],
   run: async ({ args, terminal }) => {
-    const [link, ...more] = args.positionals;
-    if (link === undefined || more.length > 0) throw wrongUsage('Specify one link.', 'login');
+    const link = onlyArgument(args, 'Specify one link.');
     await logIn(terminal, {
       link,
       file: args.text('kubeconfig'),
@@ -43,7 +43,7 @@ export const loginTokenCommand: Command = {
   flags: {},
   asksPeer: false,
   run: async ({ args, terminal }) => {
-    if (args.positionals.length !== 1) throw wrongUsage('Specify one file.', 'login token');
+    if (args.positionals.length !== 1) throw wrongUsage('Specify one file.');
     const session = await freshSession(resolve(terminal.directory, args.positionals[0]!));
     const expirationTimestamp = new Date(session.expiresAtMs).toISOString();
     const status = { token: session.idToken, expirationTimestamp };

@@ -9,10 +9,11 @@ import {
   type PeerAccess,
 } from '../../client/kubeconfig/kubeconfig.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
-import { asFailure, CommandFailure, refused, wrongUsage } from '../../shell/failure.ts';
+import { asFailure, CommandFailure, refused } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { isLoginText, sessionFileOf, usualLoginFile } from '../login-files.ts';
 import { revoke } from '../revocation.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 /** A file that the user has named is the only candidate. Other credentials are never deleted. */
 function findLoginFile({ args, terminal }: Invocation): string {
@@ -56,7 +57,7 @@ export const logoutCommand: Command = {
   examples: ['skein logout'],
   run: async (invocation) => {
     const { args, terminal } = invocation;
-    if (args.positionals.length > 0) throw wrongUsage('This command takes no arguments.', 'logout');
+    expectNoArguments(args);
     const path = findLoginFile(invocation);
     const { peers } = choosePeers(readKubeconfig(path), { peer: args.text('peer') });
     if (peers[0]!.program !== undefined) {

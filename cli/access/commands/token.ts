@@ -2,37 +2,27 @@
 
 import { lifetimeFlag, type Command } from '../../shell/command.ts';
 import type { Arguments } from '../../shell/flags.ts';
-import { parseSeconds } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import type { NewTokenStatus } from '../../../actors/index.ts';
+import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
 
 function tokenSpec(args: Arguments): object {
-  const ttl = args.text('ttl');
-  const ttlSeconds = ttl === undefined ? undefined : parseSeconds(ttl);
-  if (ttl !== undefined && (ttlSeconds === undefined || ttlSeconds === 0)) {
-    throw wrongUsage(
-      `--ttl ${JSON.stringify(ttl)} is not a time such as 15m or 24h.`,
-      'token create',
-    );
-  }
+  const ttlSeconds = optionalSecondsFlag(args, 'ttl');
   const uses = args.count('uses');
-  if (uses === 0) throw wrongUsage('--uses must be 1 or more.', 'token create');
+  if (uses === 0) throw wrongUsage('--uses must be 1 or more.');
   const zone = args.text('zone');
   const newZone = args.text('new-zone');
   const isForWitness = args.isSet('witness') === true;
   if (isForWitness && newZone === undefined) {
-    throw wrongUsage('--witness is for a new zone: name it with --new-zone.', 'token create');
+    throw wrongUsage('--witness is for a new zone: name it with --new-zone.');
   }
   if (newZone !== undefined && (zone !== undefined || args.isSet('admin') === true)) {
-    throw wrongUsage('--zone and --admin are for machines, not for --new-zone.', 'token create');
+    throw wrongUsage('--zone and --admin are for machines, not for --new-zone.');
   }
   const isForAdmin = args.isSet('admin') === true;
   const isForApi = args.isSet('api') === true;
   if (isForApi && [uses, zone, newZone].some((one) => one !== undefined || isForAdmin)) {
-    throw wrongUsage(
-      '--uses, --zone, --new-zone and --admin are for joining, not for --api.',
-      'token create',
-    );
+    throw wrongUsage('--uses, --zone, --new-zone and --admin are for joining, not for --api.');
   }
   return {
     ...(ttlSeconds === undefined ? {} : { ttlSeconds }),

@@ -8,6 +8,7 @@ import { cellText, formatTable } from '../../output/table.ts';
 import { credentialListing, listFlags, printList, tableOf } from '../list-flags.ts';
 import type { JoinToken } from '../../../actors/index.ts';
 import { revoke } from '../revocation.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const API_TOKENS = credentialListing('bearerTokens', 'API TOKEN');
 const API_TOKEN_ID = /^[0-9a-f]{16}$/;
@@ -45,10 +46,8 @@ export const tokenListCommand: Command = {
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
     if (args.isSet('api') === true) return printList(invocation, API_TOKENS);
-    if (args.positionals.length > 0) {
-      throw wrongUsage('`skein token list` takes no arguments.', 'token list');
-    }
-    const format = outputFormat(args.text('output'), 'token list');
+    expectNoArguments(args, '`skein token list` takes no arguments.');
+    const format = outputFormat(args.text('output'));
     const { client } = await session();
     const items = await client.api.joinTokens.list();
     if (format === 'table' || format === 'wide') {
@@ -74,7 +73,7 @@ export const tokenRevokeCommand: Command = {
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
     if (args.positionals.length === 0) {
-      throw wrongUsage('Specify the id of a token: `skein token list` shows them.', 'token revoke');
+      throw wrongUsage('Specify the id of a token: `skein token list` shows them.');
     }
     const { client } = await session();
     for (const id of args.positionals.map(idIn)) {

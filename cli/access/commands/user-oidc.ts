@@ -42,7 +42,7 @@ export const userOidcCommand: Command = {
     const file = args.text('filename');
     const isRemoval = args.isSet('remove') === true;
     if (args.positionals.length > 0 || (isRemoval && file !== undefined))
-      throw wrongUsage('Give --filename, --remove, or nothing.', NAME);
+      throw wrongUsage('Give --filename, --remove, or nothing.');
     const next = isRemoval ? { jwt: [] } : file && (await readSpec(file, terminal));
     const { client } = await session();
     const settings = client.api.authenticationConfigurations;

@@ -1,7 +1,6 @@
 // `skein user invite`, `skein user list`, `skein user remove`: gives people access, and takes it away.
 
 import { eachOf, lifetimeFlag, type Command } from '../../shell/command.ts';
-import { parseSeconds } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import type { Arguments } from '../../shell/flags.ts';
 import type { Terminal } from '../../shell/terminal.ts';
@@ -10,6 +9,7 @@ import { pinsIn } from '../sign-in-link.ts';
 import { listFlags, printList } from '../list-flags.ts';
 import { warnOfPendingZones, requireAccessApi, revoke } from '../revocation.ts';
 import type { Invitation, UserObject } from '../../../actors/index.ts';
+import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
 
 const INVITE = 'user invite';
 const ROLES = ['view', 'edit', 'admin'];
@@ -28,20 +28,17 @@ const CERTIFICATE_WARNINGS: Readonly<Record<string, string>> = {
 
 function invitationSpec(args: Arguments): object {
   const [user, ...more] = args.positionals;
-  const [role, namespace, ttl] = ['role', 'namespace', 'ttl'].map((flag) => args.text(flag));
+  const [role, namespace] = ['role', 'namespace'].map((flag) => args.text(flag));
   if (more.length > 0 || (user === undefined && role !== undefined))
-    throw wrongUsage('Specify the name of one user.', INVITE);
+    throw wrongUsage('Specify the name of one user.');
   if (role !== undefined && !ROLES.includes(role))
-    throw wrongUsage(`--role ${JSON.stringify(role)} is not view, edit or admin.`, INVITE);
+    throw wrongUsage(`--role ${JSON.stringify(role)} is not view, edit or admin.`);
   // An empty variable in a script must not widen the role to the whole cluster.
   if (namespace === '' || (namespace !== undefined && role === undefined))
-    throw wrongUsage('--namespace needs a name, and a --role.', INVITE);
+    throw wrongUsage('--namespace needs a name, and a --role.');
   const add = args.isSet('add') === true || undefined;
-  if (add && namespace === undefined)
-    throw wrongUsage('--add needs a --role and a --namespace.', INVITE);
-  const ttlSeconds = ttl === undefined ? undefined : parseSeconds(ttl);
-  if (ttl !== undefined && !ttlSeconds)
-    throw wrongUsage(`--ttl ${JSON.stringify(ttl)} is not a time such as 15m or 24h.`, INVITE);
+  if (add && namespace === undefined) throw wrongUsage('--add needs a --role and a --namespace.');
+  const ttlSeconds = optionalSecondsFlag(args, 'ttl');
   return { user, role, namespace, add, ttlSeconds };
 }
 
@@ -155,10 +152,10 @@ export const userRemoveCommand: Command = {
   run: async (invocation) => {
     const { args, terminal } = invocation;
     if (args.positionals.length === 0)
-      throw wrongUsage('Specify a user: `skein user list` shows them.', 'user remove');
+      throw wrongUsage('Specify a user: `skein user list` shows them.');
     const namespace = args.text('namespace');
     // An empty variable in a script must not remove the user everywhere.
-    if (namespace === '') throw wrongUsage('--namespace needs a name.', 'user remove');
+    if (namespace === '') throw wrongUsage('--namespace needs a name.');
     const { client } = await invocation.session();
     await eachOf(invocation, args.positionals, async (name) => {
       const target = namespace === undefined ? name : `${name}:${namespace}`;

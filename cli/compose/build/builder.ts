@@ -90,7 +90,7 @@ export async function findBuilder(
   wanted: string | undefined,
 ): Promise<Builder> {
   if (wanted !== undefined && !PROGRAMS.includes(wanted)) {
-    throw wrongUsage(`--builder must be docker, podman or buildah, not ${wanted}.`, 'deploy');
+    throw wrongUsage(`--builder must be docker, podman or buildah, not ${wanted}.`);
   }
   const { builder }: BuilderPorts = portsOf(terminal);
   if (builder !== undefined) return builder;

@@ -15,8 +15,8 @@ const terminalFlags: FlagDefinitions = {
   tty: unneeded('t'),
 };
 
-function onlyService({ args, command }: Invocation): string {
-  if (args.positionals.length !== 1) throw wrongUsage('Specify one service.', command.name);
+function onlyService({ args }: Invocation): string {
+  if (args.positionals.length !== 1) throw wrongUsage('Specify one service.');
   return args.positionals[0]!;
 }
 
@@ -37,7 +37,7 @@ const exec: Command = {
   run: inProject(async (invocation) => {
     const { args, terminal, objects } = invocation;
     const key = onlyService(invocation);
-    if (args.rest.length === 0) throw wrongUsage('Specify a command.', exec.name);
+    if (args.rest.length === 0) throw wrongUsage('Specify a command.');
     const index = args.count('index') ?? 1;
     const running = (await podsOf(objects, key)).filter((pod) =>
       podState(pod).startsWith('running'),
@@ -82,7 +82,7 @@ const run: Command = {
         key: onlyService(invocation),
         entrypoint: args.text('entrypoint'),
         command: args.rest,
-        environment: args.texts('env').map((text) => pairOf(text, 'env', run.name)),
+        environment: args.texts('env').map((text) => pairOf(text, 'env')),
         workingDir: args.text('workdir'),
         stdin: tty || args.isSet('interactive') === true,
         tty,

@@ -11,6 +11,7 @@ import { timeoutOf, registryAuthFlag, timeoutFlag } from '../deploy-flags.ts';
 import { pullServices } from '../deploy/pulling.ts';
 import { rollBackProject } from '../deploy/rollback-project.ts';
 import { versionsOf } from '../deploy/versions.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const pull: Command = {
   name: 'compose pull',
@@ -47,8 +48,7 @@ const history: Command = {
   flags: projectFlags,
   asksPeer: true,
   run: inProject(async ({ args, objects, terminal }) => {
-    if (args.positionals.length > 0)
-      throw wrongUsage('A version is of the whole project.', history.name);
+    expectNoArguments(args, 'A version is of the whole project.');
     const rows = (await versionsOf(objects)).map(({ number, deployedAt, summary }) => [
       String(number),
       agoText(deployedAt, objects.client.clock.wallMs()),
@@ -75,7 +75,6 @@ const rollback: Command = {
     if (more.length > 0 || !/^\d+$/.test(wanted ?? '1'))
       throw wrongUsage(
         `${args.positionals.join(' ')} is not a number from \`skein compose history\`. For one service, use \`skein rollout undo\`.`,
-        rollback.name,
       );
     const timeoutMs = timeoutOf(invocation);
     const project = projectOf(invocation, []);

@@ -113,7 +113,7 @@ export const composeConfigCommand: Command = {
     const { args, terminal } = invocation;
     const format = args.text('format') ?? 'yaml';
     if (format !== 'yaml' && format !== 'json')
-      throw wrongUsage(`--format ${format} is not yaml or json.`, composeConfigCommand.name);
+      throw wrongUsage(`--format ${format} is not yaml or json.`);
     const { model, warnings } = projectOf(invocation);
     for (const warning of warnings) terminal.err(`Warning: ${visible(warning)}\n`);
     if (args.isSet('quiet') === true) return;

@@ -32,26 +32,25 @@ import type { Command, Invocation } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { revoke as revokeAccess } from '../../access/revocation.ts';
+import { expectNoArguments, onlyArgument } from '../../shell/argument-checks.ts';
 
 const DNS_LABEL = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
 /** The name of an invited user has at most this many characters. */
 const USER_NAME_LIMIT = 63;
 
-function checkedName({ command }: Invocation, what: string, value: string): string {
+function checkedName(what: string, value: string): string {
   if (DNS_LABEL.test(value)) return value;
   const sentence = `${JSON.stringify(value)} is not the name of a ${what}: use 1 to 63 of a-z, 0-9 and -.`;
-  throw wrongUsage(sentence, command.name);
+  throw wrongUsage(sentence);
 }
 
 /** The Compose files are needed only if no flag names the project or its namespace. */
 function credentialIdOf(
   invocation: Invocation,
 ): CredentialId & { readonly context: string | undefined } {
-  const { args, command } = invocation;
-  const [given, ...more] = args.positionals;
-  if (given === undefined || more.length > 0)
-    throw wrongUsage('Specify one name for the credential, such as github.', command.name);
-  const name = checkedName(invocation, 'credential', given);
+  const { args } = invocation;
+  const given = onlyArgument(args, 'Specify one name for the credential, such as github.');
+  const name = checkedName('credential', given);
   const named = args.text('project-name') ?? args.text('namespace');
   const project =
     named === undefined
@@ -60,7 +59,7 @@ function credentialIdOf(
   return {
     name,
     context: destinationOf(project).context,
-    namespace: checkedName(invocation, 'namespace', projectNamespace(invocation, project)),
+    namespace: checkedName('namespace', projectNamespace(invocation, project)),
   };
 }
 
@@ -101,12 +100,12 @@ const create: Command = {
     const issuer = args.text('issuer');
     const subject = args.text('subject');
     if ((issuer !== undefined || subject !== undefined) && !(issuer && subject))
-      throw wrongUsage('Give both --issuer and --subject a value, or leave both out.', create.name);
+      throw wrongUsage('Give both --issuer and --subject a value, or leave both out.');
     const id = credentialIdOf(invocation);
     const { namespace, name } = id;
     if (issuer === undefined && userNameOf(id).length > USER_NAME_LIMIT) {
       const sentence = `The user name ${userNameOf(id)} would have more than ${USER_NAME_LIMIT} characters: choose a shorter name or namespace.`;
-      throw wrongUsage(sentence, create.name);
+      throw wrongUsage(sentence);
     }
     const { client } = await invocation.session(id.context);
     const revocation = `\`skein credential revoke ${name} -n ${namespace}\``;
@@ -141,10 +140,9 @@ const list: Command = {
   asksPeer: true,
   run: async (invocation) => {
     const { args, terminal } = invocation;
-    if (args.positionals.length > 0)
-      throw wrongUsage('This command takes no arguments.', list.name);
+    expectNoArguments(args);
     const given = args.text('namespace');
-    const scope = given === undefined ? '' : checkedName(invocation, 'namespace', given);
+    const scope = given === undefined ? '' : checkedName('namespace', given);
     const found = await listCredentials((await invocation.session()).client, scope);
     const rows = found.map(({ namespace, name, type, user, createdAt }) => [
       namespace,
@@ -187,8 +185,7 @@ export const credentialTokenCommand: Command = {
   asksPeer: false,
   run: async ({ args, terminal }) => {
     const audience = args.text('audience');
-    if (!audience || args.positionals.length > 0)
-      throw wrongUsage('Specify --audience.', credentialTokenCommand.name);
+    if (!audience || args.positionals.length > 0) throw wrongUsage('Specify --audience.');
     terminal.out(`${JSON.stringify(await requestIdToken(terminal.environment, audience))}\n`);
   },
 };

@@ -22,6 +22,7 @@ import { draftOf } from '../deploy/translation.ts';
 import { registryAuthFlag, timeoutFlag, timeoutOf } from '../deploy-flags.ts';
 import { undeployProject } from '../deploy/undeploy-project.ts';
 import { unneeded } from '../service-flags.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const DEPLOY = 'deploy';
 const UNDEPLOY = 'undeploy';
@@ -30,9 +31,9 @@ const PULL_POLICIES = ['always', 'missing', 'never'];
 async function printManifests(invocation: Invocation, format: string): Promise<void> {
   const { args, terminal } = invocation;
   if (format !== 'yaml' && format !== 'json')
-    throw wrongUsage(`-o ${format} is not a format: use yaml or json.`, DEPLOY);
+    throw wrongUsage(`-o ${format} is not a format: use yaml or json.`);
   if (args.isSet('dry-run') !== true)
-    throw wrongUsage('-o prints the manifests, and needs --dry-run.', DEPLOY);
+    throw wrongUsage('-o prints the manifests, and needs --dry-run.');
   const project = projectOf(invocation);
   const namespace = projectNamespace(invocation, project.model);
   const objects = await projectManifests(terminal, project, namespace, () =>
@@ -59,10 +60,7 @@ async function deploy(invocation: Invocation, prefersBuild: boolean): Promise<vo
   const timeoutMs = timeoutOf(invocation);
   const policy = args.text('pull');
   if (policy !== undefined && !PULL_POLICIES.includes(policy))
-    throw wrongUsage(
-      `--pull ${policy} is not one of ${PULL_POLICIES.join(', ')}.`,
-      invocation.command.name,
-    );
+    throw wrongUsage(`--pull ${policy} is not one of ${PULL_POLICIES.join(', ')}.`);
   const options: DeployOptions = {
     project,
     draft: draftOf(terminal, project, projectNamespace(invocation, project.model)),
@@ -83,11 +81,10 @@ async function deploy(invocation: Invocation, prefersBuild: boolean): Promise<vo
 
 async function undeploy(invocation: Invocation, deletesVolumes: boolean): Promise<void> {
   const { args, terminal } = invocation;
-  if (args.positionals.length > 0)
-    throw wrongUsage(
-      'To remove one service, delete it from the file and deploy. Name a project with -p.',
-      UNDEPLOY,
-    );
+  expectNoArguments(
+    args,
+    'To remove one service, delete it from the file and deploy. Name a project with -p.',
+  );
   const name = args.text('project-name');
   // With a name, the files are optional, but they may say in which cluster the project is.
   const project = name === undefined ? projectOf(invocation) : optionalProjectOf(invocation);

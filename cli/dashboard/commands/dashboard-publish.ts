@@ -20,7 +20,7 @@ export const dashboardPublishCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const [host = '', ...more] = args.positionals.map((name) => name.toLowerCase());
     if (!HOST_NAME.test(host) || more.length > 0)
-      throw wrongUsage('Specify one DNS name, such as skein.example.org.', NAME);
+      throw wrongUsage('Specify one DNS name, such as skein.example.org.');
     const { client } = await session();
     await publishDashboard(client, {
       host,

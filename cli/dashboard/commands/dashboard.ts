@@ -7,6 +7,7 @@ import { startLocalServer } from '../local-server.ts';
 import { openBrowser } from '../../shell/open-browser.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { peerServers } from '../../client/peer-servers.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const NAME = 'dashboard';
 const LARGEST_PORT = 65_535;
@@ -52,10 +53,9 @@ export const dashboardCommand: Command = {
   examples: ['skein dashboard', 'skein dashboard --no-browser --port 8001'],
   run: async (invocation) => {
     const { args, terminal } = invocation;
-    if (args.positionals.length > 0)
-      throw wrongUsage('`skein dashboard` takes no arguments.', NAME);
+    expectNoArguments(args, '`skein dashboard` takes no arguments.');
     const port = args.count('port') ?? 0;
-    if (port > LARGEST_PORT) throw wrongUsage(`--port ${port} is above ${LARGEST_PORT}.`, NAME);
+    if (port > LARGEST_PORT) throw wrongUsage(`--port ${port} is above ${LARGEST_PORT}.`);
     const client = await clientOfAll(invocation);
     await checkPage(client);
     const server = await startLocalServer(client, port);

@@ -10,8 +10,9 @@ import { manifestsOf } from '../../objects/apply/manifests.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable, visible } from '../../output/table.ts';
 import { everyNamespaceFlags, type Command, type Invocation } from '../../shell/command.ts';
-import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
+import { EXIT, refused } from '../../shell/failure.ts';
 import { listInScope } from '../alert-scope-flags.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const NAME = 'alerts rules';
 
@@ -140,10 +141,8 @@ export const alertsRulesCommand: Command = {
   examples: ['skein alerts rules -f rules.yaml -n shop', 'skein alerts rules'],
   run: async (invocation) => {
     const { args, terminal } = invocation;
-    const format = outputFormat(args.text('output'), NAME);
-    if (args.positionals.length > 0) {
-      throw wrongUsage(`Specify files with -f: -f ${args.positionals.join(' -f ')}.`, NAME);
-    }
+    const format = outputFormat(args.text('output'));
+    expectNoArguments(args, `Specify files with -f: -f ${args.positionals.join(' -f ')}.`);
     if (args.texts('filename').length > 0) {
       await load(invocation);
       return EXIT.done;

@@ -43,8 +43,7 @@ export const alertsSilenceCommand: Command = {
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
     const [rule, name, ...more] = args.positionals;
-    if (more.length > 0)
-      throw wrongUsage('Specify one rule and at most one object or machine.', NAME);
+    if (more.length > 0) throw wrongUsage('Specify one rule and at most one object or machine.');
     if (rule === undefined) {
       const { client } = await session();
       const items = await silencesIn(
@@ -59,8 +58,8 @@ export const alertsSilenceCommand: Command = {
     }
     const [time = '', why] = [args.text('for'), args.text('why')];
     const seconds = parseSeconds(time);
-    if (seconds === undefined) throw wrongUsage('Specify a duration: --for 2h.', NAME);
-    if (why === undefined) throw wrongUsage('Specify a reason: --why TEXT.', NAME);
+    if (seconds === undefined) throw wrongUsage('Specify a duration: --for 2h.');
+    if (why === undefined) throw wrongUsage('Specify a reason: --why TEXT.');
     const selector = args.text('selector');
     const spec = {
       ...(rule !== EVERY_RULE && { rule }),
@@ -89,10 +88,7 @@ export const alertsUnsilenceCommand: Command = {
   examples: ['skein alerts silence', 'skein alerts unsilence 4f1c22ab'],
   run: async ({ args, terminal, session }) => {
     if (args.positionals.length === 0) {
-      throw wrongUsage(
-        'Specify the id of a silence: `skein alerts silence` lists them.',
-        'alerts unsilence',
-      );
+      throw wrongUsage('Specify the id of a silence: `skein alerts silence` lists them.');
     }
     const { client } = await session();
     for (const id of args.positionals) {

@@ -6,6 +6,7 @@ import type { Command } from '../../shell/command.ts';
 import { EXIT, isConflict, refused, wrongUsage, alreadyExists } from '../../shell/failure.ts';
 import { scopeOf } from '../alert-scope-flags.ts';
 import type { Fields } from '../../client/api/collection.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 /** Longer than the 15 s that an alert receiver has to respond. */
 const TEST_TIMEOUT_MS = 25_000;
@@ -69,7 +70,7 @@ export const alertsToCommand: Command = {
     const { args, terminal, session } = invocation;
     const [text = '', ...more] = args.positionals;
     if (more.length > 0 || !URL.canParse(text)) {
-      throw wrongUsage('Specify one URL, such as https://ntfy.example.org/topic.', 'alerts to');
+      throw wrongUsage('Specify one URL, such as https://ntfy.example.org/topic.');
     }
     const url = new URL(text);
     const type = args.text('type') ?? receiverType(url);
@@ -136,13 +137,7 @@ export const alertsTestCommand: Command = {
   examples: ['skein get alertreceivers', 'skein alerts test ntfy'],
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
-    const [name, ...more] = args.positionals;
-    if (name === undefined || more.length > 0) {
-      throw wrongUsage(
-        'Specify one receiver: `skein get alertreceivers` lists them.',
-        'alerts test',
-      );
-    }
+    const name = onlyArgument(args, 'Specify one receiver: `skein get alertreceivers` lists them.');
     const { client } = await session();
     await test(client, name, await scopeOf(invocation, 'create', 'alerttests'));
     terminal.out(`Sent a test notification to ${name}: check that it arrived\n`);

@@ -2,12 +2,13 @@
 
 import { everyNamespaceFlags, type Command } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
-import { EXIT, isForbidden, isNotFound, wrongUsage } from '../../shell/failure.ts';
+import { EXIT, isForbidden, isNotFound } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable, visible } from '../../output/table.ts';
 import type { AlertObject } from '../../../actors/index.ts';
 import type { Collection } from '../../client/api/collection.ts';
 import { listInScope } from '../alert-scope-flags.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const HEADER = ['SEVERITY', 'SINCE', 'RULE', 'WHAT', 'NOTIFIED'];
 
@@ -66,13 +67,11 @@ export const alertsCommand: Command = {
   examples: ['skein alerts', 'skein alerts -n shop'],
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
-    const format = outputFormat(args.text('output'), 'alerts');
-    if (args.positionals.length > 0) {
-      throw wrongUsage(
-        `\`skein alerts\` has no subcommand ${JSON.stringify(args.positionals[0])}.`,
-        'alerts',
-      );
-    }
+    const format = outputFormat(args.text('output'));
+    expectNoArguments(
+      args,
+      `\`skein alerts\` has no subcommand ${JSON.stringify(args.positionals[0])}.`,
+    );
     const { client } = await session();
     const found = await listInScope(invocation, (api) => api.alerts, 'alerts');
     if (format === 'json' || format === 'yaml') {

@@ -5,6 +5,7 @@ import { EXIT, wrongUsage } from '../../shell/failure.ts';
 import { probeText, requestProbe } from '../doctor-probe.ts';
 import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { diagnosisText, isHealthy, requestDiagnosis } from '../diagnosis.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 export const doctorCommand: Command = {
   name: 'doctor',
@@ -18,13 +19,11 @@ export const doctorCommand: Command = {
   asksPeer: true,
   examples: ['skein doctor', 'skein doctor --probe', 'skein doctor -o json'],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), 'doctor');
-    if (args.positionals.length > 0) {
-      throw wrongUsage('`skein doctor` takes no arguments: it checks all peers.', 'doctor');
-    }
+    const format = outputFormat(args.text('output'));
+    expectNoArguments(args, '`skein doctor` takes no arguments: it checks all peers.');
     const isProbing = args.isSet('probe') === true;
     const node = args.text('node');
-    if (node !== undefined && !isProbing) throw wrongUsage('--node needs --probe.', 'doctor');
+    if (node !== undefined && !isProbing) throw wrongUsage('--node needs --probe.');
     const { client } = await session();
     const isValue = format === 'json' || format === 'yaml';
     const probe = isProbing ? await requestProbe(client, node, terminal.interrupted) : undefined;

@@ -1,11 +1,12 @@
 // `skein peers`: lists the peers, as the queried peer sees them.
 
 import type { Command } from '../../shell/command.ts';
-import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { EXIT } from '../../shell/failure.ts';
 import { outputFormat, formatSkeinObjects } from '../../output/object-output.ts';
 import { cellText, formatTable } from '../../output/table.ts';
 import { ageText } from '../../output/outline.ts';
 import type { PeerObject } from '../../../actors/index.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 /** The peer's Raft role, with a note if the peer is a witness. */
 const roleText = (peer: PeerObject): string | undefined =>
@@ -69,13 +70,11 @@ export const peersCommand: Command = {
   flags: { output: { short: 'o', value: 'FORMAT', help: 'wide, json, yaml or name' } },
   asksPeer: true,
   run: async ({ args, terminal, session }) => {
-    if (args.positionals.length > 0) {
-      throw wrongUsage(
-        '`skein peers` takes no arguments; `skein get peer NAME` shows one peer.',
-        'peers',
-      );
-    }
-    const format = outputFormat(args.text('output'), 'peers');
+    expectNoArguments(
+      args,
+      '`skein peers` takes no arguments; `skein get peer NAME` shows one peer.',
+    );
+    const format = outputFormat(args.text('output'));
     const { client } = await session();
     const items = await client.api.peers.list();
     const peers = items.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));

@@ -1,10 +1,11 @@
 // `skein status`: the state of the queried peer, and the addresses at which it serves Services.
 
 import type { Command } from '../../shell/command.ts';
-import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { EXIT } from '../../shell/failure.ts';
 import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import type { PeerStatusOfAnyRelease } from '../../client/api/health-resources.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 /** If the data is older than this, its age is shown. */
 const FRESH_MS = 2_000;
@@ -67,10 +68,8 @@ export const statusCommand: Command = {
   flags: { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } },
   asksPeer: true,
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), 'status');
-    if (args.positionals.length > 0) {
-      throw wrongUsage('Specify the peer with --peer: `skein status --peer NAME`.', 'status');
-    }
+    const format = outputFormat(args.text('output'));
+    expectNoArguments(args, 'Specify the peer with --peer: `skein status --peer NAME`.');
     const { client } = await session();
     terminal.out(formatResult(await client.api.peerStatuses.get('self'), format, statusText));
     return EXIT.done;

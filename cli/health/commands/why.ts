@@ -21,11 +21,12 @@ import { agoText } from '../../shell/durations.ts';
 import { isForbidden, isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
-import { fullName, pathOf, targetsOf } from '../../client/resources.ts';
+import { fullName, targetsOf } from '../../client/resources.ts';
 import { zoneLossText } from '../why-zone.ts';
 import { fetchForecast, forecastText } from '../../output/forecast-text.ts';
 import { unlessUnavailable } from '../../storage/volume-reports.ts';
 import { replicasText, priceText } from '../../zones/evacuation-text.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 const NAME = 'why';
 /** The kinds whose scheduling the resource `explanations` describes. */
@@ -81,7 +82,7 @@ function printFindings(
   items: readonly FindingObject[],
   what: string,
 ): void {
-  const format = outputFormat(args.text('output'), NAME);
+  const format = outputFormat(args.text('output'));
   if (format === 'json' || format === 'yaml') {
     return terminal.out(
       formatValue({ kind: 'FindingList', apiVersion: 'skein.dev/v1', items }, format),
@@ -164,11 +165,11 @@ export const whyCommand: Command = {
   ],
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
-    const format = outputFormat(args.text('output'), NAME);
+    const format = outputFormat(args.text('output'));
     const [given, ...names] = args.positionals;
     if (given !== undefined && !isUrl(given) && args.isSet('all-namespaces') === true) {
       const hint = await elsewhereText(await session(), (names[0] ?? given).split('/').at(-1)!);
-      throw wrongUsage(`A name cannot be combined with -A: omit one of them.${hint}`, NAME);
+      throw wrongUsage(`A name cannot be combined with -A: omit one of them.${hint}`);
     }
     const first =
       given === undefined || isUrl(given) || names.length > 0
@@ -181,10 +182,9 @@ export const whyCommand: Command = {
     const [target, ...more] = targetsOf(
       await resources(),
       first === undefined ? [] : [first, ...names],
-      NAME,
     );
     if (target === undefined || target.name === '' || more.length > 0) {
-      throw wrongUsage('Specify one object, such as pod/web, or a URL.', NAME);
+      throw wrongUsage('Specify one object, such as pod/web, or a URL.');
     }
     const isValue = format === 'json' || format === 'yaml';
     if (target.resource.plural === 'zones') {
@@ -196,12 +196,12 @@ export const whyCommand: Command = {
     const from = args.text('from');
     const port = args.text('port');
     if (port !== undefined && from === undefined) {
-      throw wrongUsage('--port needs --from, the pod that connects.', NAME);
+      throw wrongUsage('--port needs --from, the pod that connects.');
     }
     const { resource } = target;
     const about = { about: `${resource.kind}/${target.name}`, starting: 'true', logs: 'true' };
     if (!SCHEDULED.has(resource.plural) && from === undefined) {
-      await client.json({ path: pathOf(resource, namespace, target.name) });
+      await collectionOf(client, resource, namespace).get(target.name);
       const findings = await listFindings(client, resource.namespaced ? namespace : '', about);
       printFindings(invocation, findings, `with ${fullName(resource, target.name)}`);
       const forecast =

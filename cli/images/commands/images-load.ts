@@ -17,6 +17,7 @@ import { listArchitectures } from '../image-resource.ts';
 import { findLoadedImage, listLoadedImages, unloadImage, uploadImage } from '../image-upload.ts';
 import { bytesText } from '../../output/amounts.ts';
 import { makeScratchDirectory } from '../../shell/scratch-directory.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 const LOAD = 'images load';
 const UNLOAD = 'images unload';
@@ -24,7 +25,7 @@ const UNLOAD = 'images unload';
 function namesOf({ names, digest }: ArchivedImage, given: string | undefined): readonly string[] {
   if (given !== undefined) return [given];
   if (names.length > 0) return names;
-  throw wrongUsage(`The file has no name for image ${digest}: add --name NAME.`, LOAD);
+  throw wrongUsage(`The file has no name for image ${digest}: add --name NAME.`);
 }
 
 /** Not a refusal: machines may emulate the image's architecture, or join later. */
@@ -54,8 +55,7 @@ export const imagesLoadCommand: Command = {
     'skein images load app.tar --name skein.invalid/shop/app:1',
   ],
   run: async ({ args, terminal, session }) => {
-    const [file, ...more] = args.positionals;
-    if (file === undefined || more.length > 0) throw wrongUsage('Specify one file.', LOAD);
+    const file = onlyArgument(args, 'Specify one file.');
     const name = args.text('name');
     const directory = makeScratchDirectory('skein-images-');
     try {
@@ -64,7 +64,6 @@ export const imagesLoadCommand: Command = {
       if (name !== undefined && images.length > 1) {
         throw wrongUsage(
           `${file} has ${images.length} images, but --name applies to a single image.`,
-          LOAD,
         );
       }
       const named = images.map((one) => ({ ...one, names: namesOf(one, name) }));
@@ -96,8 +95,7 @@ export const imagesUnloadCommand: Command = {
   asksPeer: true,
   examples: ['skein images unload app:1'],
   run: async ({ args, terminal, session }) => {
-    const [name, ...more] = args.positionals;
-    if (name === undefined || more.length > 0) throw wrongUsage('Specify one image.', UNLOAD);
+    const name = onlyArgument(args, 'Specify one image.');
     const { client } = await session();
     const found = findLoadedImage(await listLoadedImages(client, namespaceOfImage(name)), name);
     if (found === undefined)

@@ -7,6 +7,7 @@ import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import { type Fields, ZONE_SETTINGS } from '../../client/api/collection.ts';
 import type { ImageListing, ImageSettingsObject } from '../../../actors/index.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const SHOW = 'images';
 const SET = 'images set';
@@ -56,8 +57,8 @@ export const imagesCommand: Command = {
   asksPeer: true,
   examples: ['skein images', 'skein images -o json'],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), SHOW);
-    if (args.positionals.length > 0) throw wrongUsage('This command takes no arguments.', SHOW);
+    const format = outputFormat(args.text('output'));
+    expectNoArguments(args);
     const { client } = await session();
     terminal.out(formatResult(await client.api.images.listing(), format, imagesText));
   },
@@ -68,7 +69,7 @@ function mirrorsOf(text: string): Readonly<Record<string, readonly string[]>> {
   const at = text.indexOf('=');
   if (at < 1) {
     const sentence = `--mirror ${JSON.stringify(text)} names no registry: docker.io=https://mirror.example`;
-    throw wrongUsage(sentence, SET);
+    throw wrongUsage(sentence);
   }
   const urls = text.slice(at + 1);
   return { [text.slice(0, at)]: urls === 'none' ? [] : urls.split(',') };
@@ -105,8 +106,8 @@ export const imagesSetCommand: Command = {
     'skein images set --when-away none',
   ],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), SET);
-    if (args.positionals.length > 0) throw wrongUsage('This command takes no arguments.', SET);
+    const format = outputFormat(args.text('output'));
+    expectNoArguments(args);
     const mirror = args.text('mirror');
     const mirrors = mirror === undefined ? undefined : mirrorsOf(mirror);
     const [credentials, mirrorSecret] = ['credentials', 'mirror-secret'].map((flag) =>

@@ -12,7 +12,7 @@ function cordoning(command: string, unschedulable: boolean, summary: string): Co
     flags: {},
     asksPeer: true,
     run: async ({ args, terminal, session }) => {
-      const names = nodeNames(args.positionals, command);
+      const names = nodeNames(args.positionals);
       const { client } = await session();
       for (const name of names) {
         const isChanged = await setUnschedulable(client, name, unschedulable);

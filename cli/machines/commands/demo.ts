@@ -6,6 +6,7 @@ import type { Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { runDemo } from '../demo/demo.ts';
 import { pinnedPort } from '../demo/ports.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 export const demoCommand: Command = {
   name: 'demo',
@@ -21,7 +22,7 @@ export const demoCommand: Command = {
   outputPolicy: 'ignore',
   examples: ['npm start', 'npm start -- --api-port 8443', 'npm start -- --zones 3'],
   run: ({ args, terminal }) => {
-    if (args.positionals.length > 0) throw wrongUsage('This command takes only flags.', 'demo');
+    expectNoArguments(args, 'This command takes only flags.');
     const zones = args.text('zones');
     if (zones !== undefined && zones !== '3') {
       throw wrongUsage(

@@ -1,10 +1,9 @@
 // `skein drain NODE`: cordons a node and evicts its pods, which are replaced elsewhere.
 
 import type { Command } from '../../shell/command.ts';
-import { parseSeconds } from '../../shell/durations.ts';
-import { wrongUsage } from '../../shell/failure.ts';
 import { DRAIN_TIMEOUT_SECONDS, drainNodes } from '../draining.ts';
 import { nodeNames } from '../node-flags.ts';
+import { secondsFlag } from '../../shell/argument-checks.ts';
 
 export const drainCommand: Command = {
   name: 'drain',
@@ -26,12 +25,8 @@ export const drainCommand: Command = {
   },
   asksPeer: true,
   run: async ({ args, terminal, session }) => {
-    const nodes = nodeNames(args.positionals, 'drain');
-    const timeout = args.text('timeout') ?? `${DRAIN_TIMEOUT_SECONDS}s`;
-    const seconds = parseSeconds(timeout);
-    if (seconds === undefined) {
-      throw wrongUsage(`--timeout ${JSON.stringify(timeout)} is not a time such as 2m.`, 'drain');
-    }
+    const nodes = nodeNames(args.positionals);
+    const seconds = secondsFlag(args, 'timeout', `${DRAIN_TIMEOUT_SECONDS}s`, { allowsZero: true });
     const options = {
       nodes,
       timeoutMs: seconds * 1_000,

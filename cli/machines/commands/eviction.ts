@@ -62,7 +62,7 @@ function parseSetting(setting: Setting, text: string): number {
   const seconds = isDuration(setting) ? parseSeconds(text) : undefined;
   if (seconds !== undefined) return seconds;
   const expected = isDuration(setting) ? 'a duration such as 90s or 5m' : 'a whole number';
-  throw wrongUsage(`--${setting.flag} takes ${expected}, not "${text}".`, NAME);
+  throw wrongUsage(`--${setting.flag} takes ${expected}, not "${text}".`);
 }
 
 function policyText({ spec, status }: EvictionPolicyObject): string {
@@ -98,9 +98,9 @@ export const evictionCommand: Command = {
     'skein eviction --preset 0.2.0',
   ],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), NAME);
+    const format = outputFormat(args.text('output'));
     const [extra] = args.positionals;
-    if (extra !== undefined) throw wrongUsage(`"${extra}" is not a flag of this command.`, NAME);
+    if (extra !== undefined) throw wrongUsage(`"${extra}" is not a flag of this command.`);
     const preset = args.text('preset');
     const changes = SETTINGS.flatMap((setting) => {
       const text = args.text(setting.flag);

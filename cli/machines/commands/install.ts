@@ -19,10 +19,10 @@ export const installCommand: Command = {
   run: async (invocation) => {
     const { args, terminal } = invocation;
     if (new Set([...args.positionals, ...args.texts('join')]).size > 1 || args.rest.length > 0) {
-      throw wrongUsage('Specify at most one address to join.', 'install');
+      throw wrongUsage('Specify at most one address to join.');
     }
     if (args.text('passphrase-file') !== undefined && args.text('restore') === undefined) {
-      throw wrongUsage('--passphrase-file needs --restore FILE.', 'install');
+      throw wrongUsage('--passphrase-file needs --restore FILE.');
     }
     assertServices('install', terminal);
     const { request, merged } = await parseInstallation(args, terminal);

@@ -1,8 +1,8 @@
 // `skein leave`: a peer drains its node, hands over its vote, leaves the cluster and exits.
 
 import type { Command } from '../../shell/command.ts';
-import { wrongUsage } from '../../shell/failure.ts';
 import { leaveCluster } from '../leaving.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 export const leaveCommand: Command = {
   name: 'leave',
@@ -17,9 +17,7 @@ export const leaveCommand: Command = {
   asksPeer: true,
   examples: ['skein leave --peer peer-3'],
   run: async ({ args, terminal, session }) => {
-    if (args.positionals.length > 0) {
-      throw wrongUsage('Specify the peer with --peer: `skein leave --peer NAME`.', 'leave');
-    }
+    expectNoArguments(args, 'Specify the peer with --peer: `skein leave --peer NAME`.');
     const { client } = await session();
     const name = await leaveCluster(
       { client, terminal },

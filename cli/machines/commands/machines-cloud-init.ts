@@ -3,24 +3,23 @@
 import { EPHEMERAL_LABEL } from '../../../actors/index.ts';
 import { providerIdOf } from '../host/host-flags.ts';
 import { lifetimeFlag, type Command } from '../../shell/command.ts';
-import { parseSeconds } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import type { Arguments } from '../../shell/flags.ts';
 import { priceOf } from '../../shell/joining-flags.ts';
 import { createUserData } from '../cloud-init.ts';
 import { parsePassedFlags } from '../service/service-flags.ts';
+import { secondsFlag } from '../../shell/argument-checks.ts';
 
 const NAME = 'machines cloud-init';
 const DEFAULT_TTL = '365d';
 
 function installFlags(args: Arguments): readonly string[] {
-  parsePassedFlags(args.rest, NAME, ['witness', 'provider-id', 'price']);
+  parsePassedFlags(args.rest, ['witness', 'provider-id', 'price']);
   const id = args.text('provider-id');
-  const price = priceOf(args, NAME);
+  const price = priceOf(args);
   if (id === undefined || (id !== 'none' && !id.includes('{{')))
     throw wrongUsage(
       "Each machine needs its own ID, or an autoscaler deletes it: give one such as --provider-id 'hcloud://{{ v1.instance_id }}', or none.",
-      NAME,
     );
   providerIdOf({ text: () => id.replaceAll(/\{\{.*?\}\}/g, '1') });
   return [
@@ -53,13 +52,8 @@ export const cloudInitCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const machines = args.count('machines');
     if (!machines || args.positionals.length > 0)
-      throw wrongUsage('Say how many machines may join at a time, with --machines N.', NAME);
-    const ttlSeconds = parseSeconds(args.text('ttl') ?? DEFAULT_TTL);
-    if (!ttlSeconds)
-      throw wrongUsage(
-        `--ttl ${JSON.stringify(args.text('ttl'))} is not a time such as 90d.`,
-        NAME,
-      );
+      throw wrongUsage('Say how many machines may join at a time, with --machines N.');
+    const ttlSeconds = secondsFlag(args, 'ttl', DEFAULT_TTL);
     const flags = installFlags(args);
     const { client } = await session();
     const { userData, tokenId, expiresAt } = await createUserData(client, {

@@ -5,16 +5,16 @@ import { peerFlags, type Command, type Invocation } from '../../shell/command.ts
 import { wrongUsage } from '../../shell/failure.ts';
 import { openSession, type Session } from '../../client/session.ts';
 import { parsePassedFlags } from '../service/service-flags.ts';
-import { parseSeconds } from '../../shell/durations.ts';
 import { removeMachines } from '../removing.ts';
 import { rebootMachines } from '../rebooting.ts';
 import { addMachines } from '../adding.ts';
+import { secondsFlag } from '../../shell/argument-checks.ts';
 
 function overSsh(
-  { args, command, terminal }: Invocation,
+  { args, terminal }: Invocation,
   work: (connections: Connections) => Promise<void>,
 ): Promise<void> {
-  checkDestinations(args.positionals, command.name);
+  checkDestinations(args.positionals);
   return withConnections(terminal, work);
 }
 
@@ -48,15 +48,14 @@ const add: Command = {
   ],
   run: async (invocation) => {
     const { args, terminal, report } = invocation;
-    const passed = parsePassedFlags(args.rest, add.name);
+    const passed = parsePassedFlags(args.rest);
     const acme = args.text('acme');
     if (acme !== undefined && !/^(letsencrypt(-staging)?|https:\/\/\S+)$/.test(acme))
       throw wrongUsage(
         `--acme ${acme} is neither letsencrypt nor the https URL of an ACME directory.`,
-        add.name,
       );
     if (passed.text('name') !== undefined && args.positionals.length > 1)
-      throw wrongUsage('--name is for one machine.', add.name);
+      throw wrongUsage('--name is for one machine.');
     // Here --zone may name a zone that does not exist yet.
     let opened: Session | undefined;
     const text = (name: string): string | undefined =>
@@ -115,14 +114,8 @@ const reboot: Command = {
     const names = args.positionals;
     const isAll = args.isSet('all') === true;
     if (isAll ? names.length > 0 : names.length === 0)
-      throw wrongUsage('Name the peers, or give --all.', reboot.name);
-    const timeout = args.text('timeout') ?? '15m';
-    const seconds = parseSeconds(timeout);
-    if (!seconds)
-      throw wrongUsage(
-        `--timeout ${JSON.stringify(timeout)} is not a time such as 15m.`,
-        reboot.name,
-      );
+      throw wrongUsage('Name the peers, or give --all.');
+    const seconds = secondsFlag(args, 'timeout', '15m');
     const { client } = await session();
     await rebootMachines({ client, terminal }, { names, stepTimeoutMs: seconds * 1_000 });
   },

@@ -2,10 +2,11 @@
 
 import type { Client } from '../../client/client.ts';
 import type { Command } from '../../shell/command.ts';
-import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { EXIT } from '../../shell/failure.ts';
 import { handOverImages, leaveDataFlag } from '../../images/image-handover.ts';
 import { fetchForecast } from '../../output/forecast-text.ts';
 import { lostClaimRemedy } from '../../../actors/index.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 const REJOIN_HINT =
   'If the machine still has its disk, keep the claims instead: see "Joining again as a new peer" in docs/guides/operations.md.\n';
@@ -42,10 +43,7 @@ export const peersRemoveCommand: Command = {
   examples: ['skein peers', 'skein peers remove peer-3', 'skein --peer peer-1 peers remove peer-3'],
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
-    const [name, ...more] = args.positionals;
-    if (name === undefined || more.length > 0) {
-      throw wrongUsage('Specify one peer: `skein peers` lists them.', 'peers remove');
-    }
+    const name = onlyArgument(args, 'Specify one peer: `skein peers` lists them.');
     const { client } = await session();
     await handOverImages({ client, terminal }, { node: name }, args.isSet('leave-data') === true);
     await client.api.peers.delete(name);

@@ -54,10 +54,10 @@ export const rebalanceCommand: Command = {
   asksPeer: true,
   examples: ['skein rebalance --plan', 'skein rebalance --on', 'skein rebalance'],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), NAME);
+    const format = outputFormat(args.text('output'));
     const [isPlan, isOn, isOff] = ['plan', 'on', 'off'].map((flag) => args.isSet(flag) === true);
     if ([isPlan, isOn, isOff].filter(Boolean).length > 1 || args.positionals.length > 0) {
-      throw wrongUsage('Specify at most one of --plan, --on and --off, and no arguments.', NAME);
+      throw wrongUsage('Specify at most one of --plan, --on and --off, and no arguments.');
     }
     const { client } = await session();
     const { rebalances } = client.api;

@@ -9,6 +9,7 @@ import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
 import { dataDirectory, dataFlag } from '../recover/data-flags.ts';
 import { recoverStopped, surveyStopped } from '../recover/stopped-peer.ts';
 import { surveyText } from '../recover/survey-text.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const question =
   'The other members of this zone will be fenced permanently, and rejoin with empty Raft logs.\n' +
@@ -26,16 +27,14 @@ async function isAgreed({ terminal }: Invocation): Promise<boolean> {
 
 async function recover(invocation: Invocation): Promise<number> {
   const { args, terminal } = invocation;
-  if (args.positionals.length > 0) {
-    throw wrongUsage('Specify the data directory with --data DIR.', 'recover');
-  }
+  expectNoArguments(args, 'Specify the data directory with --data DIR.');
   const data = dataDirectory(args, terminal);
   terminal.out(surveyText(await surveyStopped(data)));
   if (args.isSet('dry-run') === true) return EXIT.done;
   terminal.out('\n');
   if (args.isSet('yes') !== true) {
     if (!terminal.isInteractive) {
-      throw wrongUsage('Cannot ask for confirmation without a terminal: add --yes.', 'recover');
+      throw wrongUsage('Cannot ask for confirmation without a terminal: add --yes.');
     }
     if (!(await isAgreed(invocation))) throw refused('Nothing was changed.');
   }

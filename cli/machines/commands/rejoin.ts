@@ -1,9 +1,9 @@
 // `skein rejoin`: makes a stopped peer drop its Raft log, even if damaged, and join its zone again as a new replica.
 
 import type { Command } from '../../shell/command.ts';
-import { wrongUsage } from '../../shell/failure.ts';
 import { dataDirectory, dataFlag } from '../recover/data-flags.ts';
 import { rejoinStopped } from '../recover/stopped-peer.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 export const rejoinCommand: Command = {
   name: 'rejoin',
@@ -16,9 +16,7 @@ export const rejoinCommand: Command = {
   asksPeer: false,
   examples: ['skein rejoin', 'skein rejoin --data ./data'],
   run: async ({ args, terminal }) => {
-    if (args.positionals.length > 0) {
-      throw wrongUsage('Specify the data directory with --data DIR.', 'rejoin');
-    }
+    expectNoArguments(args, 'Specify the data directory with --data DIR.');
     const data = dataDirectory(args, terminal);
     await rejoinStopped(data, args.isSet('force') === true);
     terminal.out(

@@ -1,12 +1,13 @@
 // `skein uninstall`: removes the service, and with --purge everything else that Skein has put on this machine.
 
 import type { Command } from '../../shell/command.ts';
-import { refused, wrongUsage } from '../../shell/failure.ts';
+import { refused } from '../../shell/failure.ts';
 import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
 import { handOverOwnImages } from '../service/own-images.ts';
 import { assertServices, readUnit, removeUnit, UNIT } from '../service/systemd.ts';
 import { parseUnitFlags } from '../service/service-flags.ts';
 import { purge } from '../service/purge.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 export const uninstallCommand: Command = {
   name: 'uninstall',
@@ -19,8 +20,7 @@ export const uninstallCommand: Command = {
   asksPeer: false,
   examples: ['skein uninstall', 'skein uninstall --purge'],
   run: async ({ args, terminal }) => {
-    if (args.positionals.length > 0)
-      throw wrongUsage('This command takes no arguments.', 'uninstall');
+    expectNoArguments(args);
     assertServices('uninstall', terminal);
     const unit = readUnit();
     const unitDirectory = parseUnitFlags(unit).text('data');

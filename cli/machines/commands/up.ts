@@ -16,7 +16,7 @@ function logLevel({ args }: Invocation): LogLevel {
   const given = args.text('log-level') ?? 'info';
   const level = LEVELS.find((known) => known === given);
   if (level !== undefined) return level;
-  throw wrongUsage(`--log-level ${given} is not one of ${LEVELS.join(', ')}.`, 'up');
+  throw wrongUsage(`--log-level ${given} is not one of ${LEVELS.join(', ')}.`);
 }
 
 async function host(invocation: Invocation, address: string | undefined): Promise<number> {
@@ -55,7 +55,7 @@ export const upCommand: Command = {
   run: (invocation) => {
     const [extra] = invocation.args.positionals;
     if (extra !== undefined) {
-      throw wrongUsage(`\`skein up\` takes no argument ${JSON.stringify(extra)}.`, 'up');
+      throw wrongUsage(`\`skein up\` takes no argument ${JSON.stringify(extra)}.`);
     }
     return host(invocation, invocation.args.text('join'));
   },
@@ -72,10 +72,7 @@ export const joinCommand: Command = {
   run: (invocation) => {
     const [address, ...more] = invocation.args.positionals;
     if (address === undefined || more.length > 0) {
-      throw wrongUsage(
-        'Specify the address of one member: HOST, HOST:PORT or a multiaddr.',
-        'join',
-      );
+      throw wrongUsage('Specify the address of one member: HOST, HOST:PORT or a multiaddr.');
     }
     return host(invocation, address);
   },

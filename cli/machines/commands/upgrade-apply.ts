@@ -11,6 +11,7 @@ import { parseUnitFlags } from '../service/service-flags.ts';
 import { awaitUpgrade, beginUpgrade, superviseUpgrade } from '../service/supervised-upgrade.ts';
 import { readArchives } from '../releases.ts';
 import { applyUpgrade } from '../upgrading.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 const apply: Command = {
   name: 'upgrade apply',
@@ -30,10 +31,10 @@ const apply: Command = {
   ],
   run: async ({ args, terminal, session, report }) => {
     if (args.positionals.length === 0)
-      throw wrongUsage('Name a release archive for each architecture.', apply.name);
+      throw wrongUsage('Name a release archive for each architecture.');
     const sshPattern = args.text('ssh');
     if (sshPattern !== undefined && !/\{(name|address)\}/.test(sshPattern))
-      throw wrongUsage(`--ssh ${sshPattern} has neither {name} nor {address}.`, apply.name);
+      throw wrongUsage(`--ssh ${sshPattern} has neither {name} nor {address}.`);
     const releases = await readArchives(args.positionals, terminal);
     await applyUpgrade(await session(), terminal, { releases, sshPattern, report });
   },
@@ -73,9 +74,7 @@ export const upgradeLocalCommand: Command = {
       );
     const dataDirectory = parseUnitFlags(unit).text('data') ?? defaultDataDirectory(terminal);
     if (args.isSet('supervise') === true) return superviseUpgrade(dataDirectory, terminal);
-    const [file, ...more] = args.positionals;
-    if (file === undefined || more.length > 0)
-      throw wrongUsage('Name one executable.', upgradeLocalCommand.name);
+    const file = onlyArgument(args, 'Name one executable.');
     await beginUpgrade(resolve(terminal.directory, file), args.text('id') ?? '', dataDirectory);
     if (args.isSet('detach') !== true) await awaitUpgrade(dataDirectory);
   },

@@ -2,10 +2,11 @@
 
 import { unlessUnavailable } from '../../storage/volume-reports.ts';
 import type { Command } from '../../shell/command.ts';
-import { isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
+import { isNotFound, refused } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { CURRENT_ROLLOUT } from '../../client/api/machine-resources.ts';
 import { remainingPeersText, rolloutText, upgradeText } from '../upgrade-text.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 function explainOldPeer(error: unknown): never {
   if (!isNotFound(error)) throw error;
@@ -21,13 +22,11 @@ export const upgradeCommand: Command = {
   flags: { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } },
   asksPeer: true,
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), 'upgrade');
-    if (args.positionals.length > 0) {
-      throw wrongUsage(
-        '`skein upgrade` takes no arguments; `skein upgrade finish` completes an upgrade.',
-        'upgrade',
-      );
-    }
+    const format = outputFormat(args.text('output'));
+    expectNoArguments(
+      args,
+      '`skein upgrade` takes no arguments; `skein upgrade finish` completes an upgrade.',
+    );
     const { client } = await session();
     const upgrade = await client.api.upgrades.get('self').catch(explainOldPeer);
     if (format === 'json' || format === 'yaml') return terminal.out(formatValue(upgrade, format));
@@ -45,12 +44,10 @@ export const upgradeFinishCommand: Command = {
   flags: {},
   asksPeer: true,
   run: async ({ args, terminal, session }) => {
-    if (args.positionals.length > 0) {
-      throw wrongUsage(
-        '`skein upgrade finish` takes no arguments: it applies to the whole cluster.',
-        'upgrade finish',
-      );
-    }
+    expectNoArguments(
+      args,
+      '`skein upgrade finish` takes no arguments: it applies to the whole cluster.',
+    );
     const { client } = await session();
     const rollout = await unlessUnavailable(client.api.upgradeRollouts.get(CURRENT_ROLLOUT));
     // A machine that is trying the release may still roll back.

@@ -12,7 +12,7 @@ function parseAddress(text: string, complaint: string): string {
   const family = version === 6 ? 'ipv6' : 'ipv4';
   const address = version === 0 ? undefined : new SocketAddress({ address: text, family }).address;
   if (address !== undefined && !UNREACHABLE.test(address)) return address;
-  throw wrongUsage(complaint, 'up');
+  throw wrongUsage(complaint);
 }
 
 /** Throws a usage error. */
@@ -36,6 +36,5 @@ export function publicAddressesOf(args: Arguments): readonly string[] | undefine
   if (new Set(addresses.map(isIP)).size === addresses.length) return addresses;
   throw wrongUsage(
     `--public-ip was given ${addresses.join(', ')}: give at most one IPv4 and one IPv6 address.`,
-    'up',
   );
 }

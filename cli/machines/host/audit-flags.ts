@@ -39,10 +39,7 @@ export function auditOf(
   const given = Object.keys(auditFlags).filter((flag) => args.text(flag) !== undefined);
   if (policy === undefined) {
     if (given.length === 0) return undefined;
-    throw wrongUsage(
-      `--${given[0]} needs --audit-policy FILE, which defines what is recorded.`,
-      'up',
-    );
+    throw wrongUsage(`--${given[0]} needs --audit-policy FILE, which defines what is recorded.`);
   }
   const path = args.text('audit-log');
   const webhook = args.text('audit-webhook');

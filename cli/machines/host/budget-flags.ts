@@ -13,7 +13,7 @@ export function budgetOf(args: Arguments, flag: string): number | undefined {
   const [, amount, unit] = /^(\d{1,6})([MGT]i?)$/.exec(size) ?? [];
   if (unit === undefined) {
     const message = `--${flag} ${JSON.stringify(size)} is not a size such as 500Mi or 20Gi, or 0.`;
-    throw wrongUsage(message, 'up');
+    throw wrongUsage(message);
   }
   return Number(amount) * UNITS[unit as keyof typeof UNITS];
 }

@@ -22,7 +22,7 @@ export function credentialProvidersOf(
   const programs = args.text(PROGRAMS);
   if (config === undefined && programs === undefined) return undefined;
   if (config === undefined || programs === undefined) {
-    throw wrongUsage(`Give both --${CONFIG} and --${PROGRAMS}.`, 'up');
+    throw wrongUsage(`Give both --${CONFIG} and --${PROGRAMS}.`);
   }
   return { config: resolve(directory, config), programs: resolve(directory, programs) };
 }

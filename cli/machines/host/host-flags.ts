@@ -9,13 +9,13 @@ import type { FlagDefinitions, Arguments } from '../../shell/flags.ts';
 import { credentialProviderFlags, credentialProvidersOf } from './credential-provider-flags.ts';
 import { budgetOf } from './budget-flags.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { parseSeconds } from '../../shell/durations.ts';
 import { defaultDataDirectory } from '../../client/kubeconfig/kubeconfig.ts';
 import { logFlags, logsOf } from './log-flags.ts';
 import { internalAddressOf, publicAddressesOf } from './address-flags.ts';
 import { rangeFlags, rangesOf } from './range-flags.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { priceOf, readToken } from '../../shell/joining-flags.ts';
+import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
 
 /** The default mesh port, for TCP and UDP. */
 export const DEFAULT_MESH_PORT = 7460;
@@ -123,10 +123,7 @@ export function parseListen(flag: string, text: string, defaultPort: number): Li
   const port = isPortAlone ? Number(text) : Number(found?.[3] ?? defaultPort);
   const host = isPortAlone ? '' : (found?.[1] ?? found?.[2] ?? '');
   if (text === '' || (found === null && !isPortAlone) || port > 65_535) {
-    throw wrongUsage(
-      `--${flag} ${JSON.stringify(text)} is not HOST:PORT with a port up to 65535.`,
-      'up',
-    );
+    throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not HOST:PORT with a port up to 65535.`);
   }
   return { host: host === '' ? '::' : host, port };
 }
@@ -134,7 +131,7 @@ export function parseListen(flag: string, text: string, defaultPort: number): Li
 /** Parses `K=V`; the value may be empty. Throws a usage error. */
 export function parseLabel(text: string): readonly [string, string] {
   const at = text.indexOf('=');
-  if (at <= 0) throw wrongUsage(`--label ${JSON.stringify(text)} is not KEY=VALUE.`, 'up');
+  if (at <= 0) throw wrongUsage(`--label ${JSON.stringify(text)} is not KEY=VALUE.`);
   return [text.slice(0, at), text.slice(at + 1)];
 }
 
@@ -146,7 +143,6 @@ export function parseTaint(text: string): HostTaint {
     throw wrongUsage(
       `--taint ${JSON.stringify(text)} is not KEY=VALUE:EFFECT or KEY:EFFECT; EFFECT is one of ` +
         `${EFFECTS.join(', ')}.`,
-      'up',
     );
   }
   return { key, effect: known, ...(value === undefined ? {} : { value }) };
@@ -158,7 +154,6 @@ function parseName(flag: string, text: string): string {
   throw wrongUsage(
     `--${flag} ${JSON.stringify(text)} must have 1 to 63 characters of a-z, 0-9 and -, ` +
       'and begin and end with a letter or digit.',
-    'up',
   );
 }
 
@@ -168,15 +163,11 @@ function driversOf(args: Arguments): HostOptions['drivers'] {
   const isKnown = (text: string): boolean => DRIVERS.some((one) => one === text);
   const unknown = given.find((text) => !isKnown(text));
   if (unknown !== undefined) {
-    throw wrongUsage(
-      `--driver ${JSON.stringify(unknown)} is not one of ${DRIVERS.join(', ')}.`,
-      'up',
-    );
+    throw wrongUsage(`--driver ${JSON.stringify(unknown)} is not one of ${DRIVERS.join(', ')}.`);
   }
   if (given.length > 0 && !given.includes('cri') && args.isSet('cri-socket') === true) {
     throw wrongUsage(
       '--cri-socket applies to the driver cri: add --driver cri, or omit --cri-socket.',
-      'up',
     );
   }
   return given.length === 0 ? undefined : DRIVERS.filter((one) => given.includes(one));
@@ -189,7 +180,6 @@ function networkOf(args: Arguments): HostOptions['network'] {
   throw wrongUsage(
     `--network ${JSON.stringify(network)} is not one of ${NETWORKS.join(', ')}: use wan if round trips ` +
       'between peers take tens of milliseconds, otherwise lan.',
-    'up',
   );
 }
 
@@ -200,7 +190,6 @@ export function providerIdOf(args: Pick<Arguments, 'text'>): string | undefined 
     return id;
   throw wrongUsage(
     `--provider-id ${JSON.stringify(id)} is neither none nor PROVIDER://ID, such as aws:///eu-west-1a/i-0abc or hcloud://123.`,
-    'up',
   );
 }
 
@@ -208,10 +197,7 @@ function kubeletPortOf(args: Arguments): HostOptions['kubeletPort'] {
   const text = args.text('kubelet-port');
   if (text === undefined || text === 'none') return text;
   if (/^\d{1,5}$/.test(text) && Number(text) <= 65_535) return Number(text);
-  throw wrongUsage(
-    `--kubelet-port ${JSON.stringify(text)} is not a port up to 65535, or none.`,
-    'up',
-  );
+  throw wrongUsage(`--kubelet-port ${JSON.stringify(text)} is not a port up to 65535, or none.`);
 }
 
 /** A witness has no node, so flags about a node are refused. */
@@ -219,7 +205,7 @@ function witnessOf(args: Arguments): true | undefined {
   if (args.isSet('witness') !== true) return undefined;
   for (const flag of NODE_FLAGS) {
     if (args.texts(flag).length > 0) {
-      throw wrongUsage(`A witness has no node: omit --${flag} or --witness.`, 'up');
+      throw wrongUsage(`A witness has no node: omit --${flag} or --witness.`);
     }
   }
   return true;
@@ -233,25 +219,17 @@ function announceOf(args: Arguments): readonly ListenAddress[] | undefined {
     if (texts.length <= ANNOUNCE_LIMIT) {
       return texts.map((text) => parseListen('announce', text, DEFAULT_MESH_PORT));
     }
-    throw wrongUsage(
-      `--announce was given ${texts.length} times: at most ${ANNOUNCE_LIMIT}.`,
-      'up',
-    );
+    throw wrongUsage(`--announce was given ${texts.length} times: at most ${ANNOUNCE_LIMIT}.`);
   }
   if (texts.length === 1) return [];
   throw wrongUsage(
     '--announce none means that this peer cannot be dialled: omit the other addresses.',
-    'up',
   );
 }
 
 function lifetimesOf(args: Arguments): HostOptions['lifetimes'] {
-  const text = args.text('membership-life');
-  if (text === undefined) return undefined;
-  const seconds = parseSeconds(text);
-  if (seconds === undefined || seconds === 0) {
-    throw wrongUsage(`--membership-life ${JSON.stringify(text)} is not a time such as 400d.`, 'up');
-  }
+  const seconds = optionalSecondsFlag(args, 'membership-life');
+  if (seconds === undefined) return undefined;
   const lifetimeMs = seconds * 1_000;
   return { membershipMs: lifetimeMs, servingMs: lifetimeMs, clientMs: lifetimeMs };
 }
@@ -314,7 +292,7 @@ export async function hostOptions(
   };
   const token = await readToken(args, terminal);
   if (address === undefined && token !== undefined) {
-    throw wrongUsage('A token is for joining: specify a member with --join ADDRESS.', 'up');
+    throw wrongUsage('A token is for joining: specify a member with --join ADDRESS.');
   }
   // An existing member uses the join address only to find the other peers, and needs no token.
   const isMember = existsSync(join(checked.dataDirectory, 'membership.json'));
@@ -322,7 +300,6 @@ export async function hostOptions(
     throw wrongUsage(
       `Joining ${address} needs a token: \`skein token create\` at a member prints one. ` +
         'Give it with --token TOKEN, --token-file FILE, or --token - on standard input.',
-      'join',
     );
   }
   const given = address === undefined ? undefined : { address, ...when('token', token) };

@@ -36,19 +36,16 @@ export function logsOf(
   if (days !== undefined && !/^[1-9]\d{0,4}$/.test(days)) {
     throw wrongUsage(
       `--log-days ${JSON.stringify(days)} is not a whole number of days, 1 or more.`,
-      'up',
     );
   }
   if (replicas !== undefined && !['0', '1'].includes(replicas)) {
     throw wrongUsage(
       `--log-copies ${JSON.stringify(replicas)} is neither 0 nor 1: logs have at most one replica.`,
-      'up',
     );
   }
   if (bytes === 0 && args.text('log-export') !== undefined) {
     throw wrongUsage(
       '--log-export sends retained logs, so it cannot be combined with --log-budget 0.',
-      'up',
     );
   }
   return {

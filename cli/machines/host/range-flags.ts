@@ -32,7 +32,6 @@ export function rangesOf(args: Arguments): HostOptions['ranges'] {
     if (known !== undefined) return known;
     throw wrongUsage(
       `--ip-families ${JSON.stringify(text)} is not IPv4, IPv6, IPv4,IPv6 or IPv6,IPv4.`,
-      'up',
     );
   });
   const requested = {

@@ -104,7 +104,6 @@ export async function purge(
     if (!terminal.isInteractive) {
       throw wrongUsage(
         'Cannot ask for confirmation without a terminal: add --yes to delete all pods and data.',
-        'uninstall',
       );
     }
     const leave =

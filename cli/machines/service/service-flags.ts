@@ -48,14 +48,13 @@ const RESERVED = ['join', 'token', 'token-file', 'zone', 'restore', 'prepare'];
 /** The flags after `--`, which `command` passes to `skein install` on other machines. Throws a usage error. */
 export function parsePassedFlags(
   words: readonly string[],
-  command: string,
   alsoReserved: readonly string[] = [],
 ): Arguments {
   const passed = parseInstallFlags(words);
   const reserved = [...RESERVED, ...alsoReserved].find((flag) => passed.isSet(flag) !== undefined);
   const wrong = reserved ?? passed.positionals[0];
   if (wrong === undefined) return passed;
-  throw wrongUsage(`After --, give only flags for the service, not ${wrong}.`, command);
+  throw wrongUsage(`After --, give only flags for the service, not ${wrong}.`);
 }
 
 /** The flags that apply only to the first start, which joins or restores a cluster. */
@@ -83,9 +82,9 @@ export function mergeFlags(previous: Arguments, given: Arguments, isMember: bool
   const isGiven = (name: string): boolean => given.isSet(name) !== undefined;
   const unset = given.texts('unset').map((name) => name.replace(/^--/, ''));
   for (const name of unset) {
-    if (isGiven(name)) throw wrongUsage(`Give --${name} or --unset ${name}, not both.`, 'install');
+    if (isGiven(name)) throw wrongUsage(`Give --${name} or --unset ${name}, not both.`);
     if (!LASTING.includes(name) || previous.isSet(name) === undefined) {
-      throw wrongUsage(`The service has no flag --${name} to unset.`, 'install');
+      throw wrongUsage(`The service has no flag --${name} to unset.`);
     }
   }
   const hasNewStart = isMember || given.positionals.length > 0 || FIRST_START.some(isGiven);

@@ -4,10 +4,10 @@ import { formatTable } from '../../output/table.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 
-function domainOf({ args }: Invocation, command: string): string {
+function domainOf({ args }: Invocation): string {
   const [domain, ...more] = args.positionals;
   if (domain !== undefined && domain !== '' && more.length === 0) return domain;
-  throw wrongUsage('Specify one domain, such as apps.example.org.', command);
+  throw wrongUsage('Specify one domain, such as apps.example.org.');
 }
 
 export const dnsAddCommand: Command = {
@@ -29,7 +29,7 @@ export const dnsAddCommand: Command = {
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
     const domain = {
-      metadata: { name: domainOf(invocation, 'dns add') },
+      metadata: { name: domainOf(invocation) },
       spec: { servers: args.texts('server') },
     };
     const { client } = await session();
@@ -58,7 +58,7 @@ export const dnsRemoveCommand: Command = {
   asksPeer: true,
   examples: ['skein dns remove apps.example.org'],
   run: async (invocation) => {
-    const domain = domainOf(invocation, 'dns remove');
+    const domain = domainOf(invocation);
     const { client } = await invocation.session();
     const { metadata } = await client.api.delegatedDomains.delete(domain);
     invocation.terminal.out(`${metadata.name} removed\n`);

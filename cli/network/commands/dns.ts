@@ -21,7 +21,6 @@ function parseEntries(flag: string, texts: readonly string[]): Entries {
       const example = `--${flag} example.com=192.0.2.7, or example.com=none to remove it`;
       throw wrongUsage(
         `--${flag} ${JSON.stringify(text)} is not NAME=ADDRESSES: write ${example}.`,
-        NAME,
       );
     }
     const values = list === 'none' ? [] : list.split(',').map((value) => value.trim());
@@ -81,9 +80,9 @@ export const dnsCommand: Command = {
     'skein dns --host nas.example.com=none',
   ],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), NAME);
+    const format = outputFormat(args.text('output'));
     const [extra] = args.positionals;
-    if (extra !== undefined) throw wrongUsage(`"${extra}" is not a flag of this command.`, NAME);
+    if (extra !== undefined) throw wrongUsage(`"${extra}" is not a flag of this command.`);
     const hosts = args.texts('host');
     const forwards = args.texts('forward');
     const spec = {

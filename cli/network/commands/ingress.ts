@@ -20,7 +20,7 @@ function settingsText({ spec, status }: IngressSetting): string {
 
 function parseAssignment(text: string): readonly [string, string] {
   const [key = '', value] = text.split(/=(.*)/s);
-  if (value === undefined) throw wrongUsage(`"${text}" does not have the form KEY=VALUE.`, NAME);
+  if (value === undefined) throw wrongUsage(`"${text}" does not have the form KEY=VALUE.`);
   return [key, value];
 }
 
@@ -37,12 +37,12 @@ export const ingressCommand: Command = {
     'skein ingress import ingress-nginx/ingress-nginx-controller',
   ],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), NAME);
+    const format = outputFormat(args.text('output'));
     const [verb, ...words] = args.positionals;
     const [, namespace = '', name = ''] = /^([a-z\d-]+)\/([a-z\d.-]+)$/.exec(words.join(' ')) ?? [];
     const isChange = (verb === 'set' || verb === 'unset') && words.length > 0;
     if (verb !== undefined && !isChange && (verb !== 'import' || name === '')) {
-      throw wrongUsage('Use set KEY=VALUE, unset KEY, or import NAMESPACE/CONFIGMAP.', NAME);
+      throw wrongUsage('Use set KEY=VALUE, unset KEY, or import NAMESPACE/CONFIGMAP.');
     }
     const changes = words.map((word) =>
       verb === 'set' ? parseAssignment(word) : ([word, null] as const),

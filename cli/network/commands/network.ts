@@ -6,6 +6,7 @@ import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import type { Api } from '../../client/api/api.ts';
 import { type Fields, ZONE_SETTINGS } from '../../client/api/collection.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const SHOW = 'network';
 const SET = 'network set';
@@ -54,8 +55,8 @@ export const networkCommand: Command = {
   asksPeer: true,
   examples: ['skein network', 'skein network -o yaml'],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), SHOW);
-    if (args.positionals.length > 0) throw wrongUsage('This command takes no arguments.', SHOW);
+    const format = outputFormat(args.text('output'));
+    expectNoArguments(args);
     const { client } = await session();
     terminal.out(formatResult(await client.api.networks.get(ZONE_SETTINGS), format, networkText));
   },
@@ -99,12 +100,12 @@ export const networkSetCommand: Command = {
     'skein network set --trusted-lan yes',
   ],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), SET);
+    const format = outputFormat(args.text('output'));
     const answerTo = (flag: string): boolean | undefined => {
       const text = args.text(flag);
       if (text === undefined) return undefined;
       if (text === 'yes' || text === 'no') return text === 'yes';
-      throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not yes or no.`, SET);
+      throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not yes or no.`);
     };
     const given = {
       pool: listOf(args.text('pool')),
@@ -117,7 +118,7 @@ export const networkSetCommand: Command = {
     };
     const isEmpty = Object.values(given).every((value) => value === undefined);
     if (isEmpty || args.positionals.length > 0) {
-      throw wrongUsage('Specify the change with a flag.', SET);
+      throw wrongUsage('Specify the change with a flag.');
     }
     const { client } = await session();
     const found = await client.api.networks.create({ spec: given } as Fields<Network>);

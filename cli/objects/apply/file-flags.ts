@@ -63,10 +63,10 @@ export async function filedObjects(
   invocation: Invocation,
   { isWanted = () => true, mayLackName = false }: Choice = {},
 ): Promise<readonly Placed[]> {
-  const { args, terminal, command } = invocation;
+  const { args, terminal } = invocation;
   const isRecursive = args.isSet('recursive') === true;
   const files = args.texts('filename');
-  const manifests = await readManifests(files, isRecursive, terminal, command.name);
+  const manifests = await readManifests(files, isRecursive, terminal);
   const { resources, namespace } = await invocation.session();
   const served = await resources();
   const defined = definedKinds(manifests);

@@ -99,9 +99,8 @@ export async function readManifests(
   names: readonly string[],
   recursive: boolean,
   terminal: Terminal,
-  command: string,
 ): Promise<readonly Manifest[]> {
-  if (names.length === 0) throw wrongUsage('Specify the manifests with -f FILE.', command);
+  if (names.length === 0) throw wrongUsage('Specify the manifests with -f FILE.');
   const found: Manifest[] = [];
   for (const name of names) {
     for (const { source, bytes } of await textsOf(name, recursive, terminal)) {

@@ -2,11 +2,10 @@
 
 import type { Client } from '../../client/client.ts';
 import { refused } from '../../shell/failure.ts';
-import { pathOf, type Resource, type Resources } from '../../client/resources.ts';
-import type { ApiList } from '../../client/watch.ts';
+import { type Resource, type Resources } from '../../client/resources.ts';
 import type { Placed } from './apply-manifest.ts';
 import { LAST_APPLIED } from './takeover.ts';
-import { withQuery } from '../../client/api/collection.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 /** The kinds that are pruned by default, the same as in kubectl, as GROUP/VERSION/KIND. */
 const DEFAULT_KINDS = [
@@ -64,8 +63,8 @@ export async function objectsToPrune(
   const found: Pruned[] = [];
   for (const resource of kinds) {
     for (const namespace of resource.namespaced ? touched : ['']) {
-      const path = withQuery(pathOf(resource, namespace), { labelSelector });
-      for (const { metadata } of (await client.json<ApiList>({ path })).items) {
+      const objects = collectionOf(client, resource, namespace);
+      for (const { metadata } of await objects.list({ query: { labelSelector } })) {
         const one = { resource, namespace, name: metadata?.name ?? '' };
         const wasApplied = metadata?.annotations?.[LAST_APPLIED] !== undefined;
         if (wasApplied && !retained.has(keyOf(one))) found.push(one);

@@ -9,8 +9,9 @@ import type { Command, Invocation } from '../../shell/command.ts';
 import { eachOf, namespaceFlag, selectorFlag } from '../../shell/command.ts';
 import type { Arguments } from '../../shell/flags.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { fullName, pathOf } from '../../client/resources.ts';
-import { withQuery } from '../../client/api/collection.ts';
+import { fullName } from '../../client/resources.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 const DRY_RUNS: Readonly<Record<string, string>> = {
   none: '',
@@ -31,7 +32,6 @@ function labelsOf(selector: string): ApplyRequest['labels'] {
     if (key !== undefined && value !== undefined) return [key, value];
     throw wrongUsage(
       `-l ${selector} is not KEY=VALUE,KEY=VALUE: apply supports only this form of selector.`,
-      'apply',
     );
   });
 }
@@ -41,21 +41,18 @@ function applyRequestOf(args: Arguments): ApplyRequest {
   const kustomization = args.text('kustomize');
   if (kustomization !== undefined) {
     const line = `kubectl kustomize ${kustomization} | skein apply -f -`;
-    throw wrongUsage(`skein does not build kustomizations. Run: ${line}`, 'apply');
+    throw wrongUsage(`skein does not build kustomizations. Run: ${line}`);
   }
-  if (args.positionals.length > 0) {
-    throw wrongUsage(`Specify files with -f: -f ${args.positionals.join(' -f ')}.`, 'apply');
-  }
+  expectNoArguments(args, `Specify files with -f: -f ${args.positionals.join(' -f ')}.`);
   const dryRun = args.text('dry-run') ?? 'none';
   if (DRY_RUNS[dryRun] === undefined) {
-    throw wrongUsage(`--dry-run=${dryRun} is invalid: use client, server or none.`, 'apply');
+    throw wrongUsage(`--dry-run=${dryRun} is invalid: use client, server or none.`);
   }
   const selector = args.text('selector');
   const isAll = args.isSet('all') === true;
   if (args.isSet('prune') === true && (selector !== undefined) === isAll) {
     throw wrongUsage(
       '--prune needs either -l SELECTOR or --all to select the objects that it may delete.',
-      'apply',
     );
   }
   return { dryRun, labels: selector === undefined ? [] : labelsOf(selector) };
@@ -80,8 +77,8 @@ async function prune(
     invocation,
     doomed,
     async ({ resource, namespace, name }) => {
-      const path = withQuery(pathOf(resource, namespace, name), query);
-      if (dryRun !== 'client') await client.json({ method: 'DELETE', path });
+      if (dryRun !== 'client')
+        await collectionOf(client, resource, namespace).delete(name, { query });
       terminal.out(`${fullName(resource, name)} pruned${DRY_RUNS[dryRun]}\n`);
     },
     ({ resource, name }) => `${fullName(resource, name)}: `,

@@ -1,9 +1,8 @@
 // `skein create token NAME`: prints a token with which a program can use the API as a service account.
 
 import { lifetimeFlag, namespaceFlag, type Command } from '../../shell/command.ts';
-import { parseSeconds } from '../../shell/durations.ts';
-import { wrongUsage } from '../../shell/failure.ts';
 import { pathOf } from '../../client/resources.ts';
+import { onlyArgument, optionalSecondsFlag } from '../../shell/argument-checks.ts';
 
 const NAME = 'create token';
 const CLOCK_SKEW_SECONDS = 3_600;
@@ -24,15 +23,11 @@ export const createTokenCommand: Command = {
   asksPeer: true,
   examples: ['skein create token robot --duration 24h'],
   run: async ({ args, terminal, session }) => {
-    const [account, ...more] = args.positionals;
-    if (account === undefined || more.length > 0) {
-      throw wrongUsage(`Specify one service account, not ${args.positionals.length}.`, NAME);
-    }
-    const duration = args.text('duration');
-    const expirationSeconds = duration === undefined ? undefined : parseSeconds(duration);
-    if (duration !== undefined && expirationSeconds === undefined) {
-      throw wrongUsage(`--duration ${JSON.stringify(duration)} is not a time such as 10m.`, NAME);
-    }
+    const account = onlyArgument(
+      args,
+      `Specify one service account, not ${args.positionals.length}.`,
+    );
+    const expirationSeconds = optionalSecondsFlag(args, 'duration', { allowsZero: true });
     const audiences = args.texts('audience');
     const { client, resources, namespace } = await session();
     const accounts = (await resources()).named('serviceaccounts');

@@ -20,20 +20,20 @@ const makers = [
   ...accessMakers,
 ];
 
-function wordsOf({ args, command }: Invocation, { types }: Maker): readonly [string, string] {
+function wordsOf({ args }: Invocation, { types }: Maker): readonly [string, string] {
   const positionals = args.positionals;
   if (types === undefined) {
     if (positionals.length === 1) return ['', positionals[0]!];
-    throw wrongUsage(`Specify one NAME, not ${positionals.length}.`, command.name);
+    throw wrongUsage(`Specify one NAME, not ${positionals.length}.`);
   }
   const [type = '', name] = positionals;
   if (!types.includes(type)) {
     const what =
       type === '' ? 'Specify a type' : `Unknown type ${JSON.stringify(type)}. Use one of`;
-    throw wrongUsage(`${what}: ${types.join(', ')}.`.replace('of:', 'of'), command.name);
+    throw wrongUsage(`${what}: ${types.join(', ')}.`.replace('of:', 'of'));
   }
   if (name !== undefined && positionals.length === 2) return [type, name];
-  throw wrongUsage(`Specify one NAME after ${type}, not ${positionals.length - 1}.`, command.name);
+  throw wrongUsage(`Specify one NAME after ${type}, not ${positionals.length - 1}.`);
 }
 
 /** Makes the `create` command for one kind. */
@@ -66,7 +66,6 @@ function checkWords({ args }: Invocation): void {
   throw wrongUsage(
     `\`skein create\` cannot create ${JSON.stringify(arg)} from flags. It supports: ${known}. ` +
       'For other kinds, use -f FILE.',
-    'create',
   );
 }
 

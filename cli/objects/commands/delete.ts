@@ -4,11 +4,10 @@ import { filedObjects, fileFlags } from '../apply/file-flags.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { eachOf, namespaceFlag, selectorFlag } from '../../shell/command.ts';
 import { isNotFound, wrongUsage } from '../../shell/failure.ts';
-import { fullName, pathOf, targetsOf } from '../../client/resources.ts';
-import type { ApiList } from '../../client/watch.ts';
-import { parseSeconds } from '../../shell/durations.ts';
-import { withQuery } from '../../client/api/collection.ts';
+import { fullName, targetsOf } from '../../client/resources.ts';
 import { type DeleteTarget, type Deletion, awaitDeletions, deleteObject } from '../deletion.ts';
+import { secondsFlag } from '../../shell/argument-checks.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 /** The time limit without --timeout, longer than common grace periods. */
 const WAIT_LIMIT_SECONDS = 3_600;
@@ -26,20 +25,18 @@ async function byFile(invocation: Invocation): Promise<readonly DeleteTarget[]> 
 async function byWords(invocation: Invocation): Promise<readonly DeleteTarget[]> {
   const { args } = invocation;
   const { client, resources, namespace } = await invocation.session();
-  const targets = targetsOf(await resources(), args.positionals, 'delete');
+  const targets = targetsOf(await resources(), args.positionals);
   const isAll = args.isSet('all') === true;
   const labelSelector = args.text('selector');
   const doomed: DeleteTarget[] = [];
   for (const { resource, name } of targets) {
     if (name !== '') doomed.push({ resource, namespace, name });
     else if (!isAll && labelSelector === undefined) {
-      throw wrongUsage(
-        `Specify ${resource.plural} by name, with -l SELECTOR, or with --all.`,
-        'delete',
-      );
+      throw wrongUsage(`Specify ${resource.plural} by name, with -l SELECTOR, or with --all.`);
     } else {
-      const path = withQuery(pathOf(resource, namespace), { labelSelector });
-      const { items } = await client.json<ApiList>({ path });
+      const items = await collectionOf(client, resource, namespace).list({
+        query: { labelSelector },
+      });
       doomed.push(
         ...items.map(({ metadata }) => ({ resource, namespace, name: metadata?.name ?? '' })),
       );
@@ -51,11 +48,11 @@ async function byWords(invocation: Invocation): Promise<readonly DeleteTarget[]>
 function bodyOf({ args }: Invocation): Readonly<Record<string, unknown>> {
   const grace = args.isSet('now') === true ? 1 : args.count('grace-period');
   if (args.isSet('now') === true && args.text('grace-period') !== undefined) {
-    throw wrongUsage('Give --now or --grace-period, not both.', 'delete');
+    throw wrongUsage('Give --now or --grace-period, not both.');
   }
   const cascade = args.text('cascade') ?? 'background';
   if (!PROPAGATION.includes(cascade)) {
-    throw wrongUsage(`--cascade=${cascade} is not one of ${PROPAGATION.join(', ')}.`, 'delete');
+    throw wrongUsage(`--cascade=${cascade} is not one of ${PROPAGATION.join(', ')}.`);
   }
   return {
     apiVersion: 'v1',
@@ -68,9 +65,7 @@ function bodyOf({ args }: Invocation): Readonly<Record<string, unknown>> {
 function waitSeconds({ args }: Invocation): number {
   const timeout = args.text('timeout');
   if (timeout === undefined || timeout === '0s' || timeout === '0') return WAIT_LIMIT_SECONDS;
-  const seconds = parseSeconds(timeout);
-  if (seconds !== undefined) return seconds;
-  throw wrongUsage(`--timeout ${JSON.stringify(timeout)} is not a time such as 30s.`, 'delete');
+  return secondsFlag(args, 'timeout', timeout, { allowsZero: true });
 }
 
 export const deleteCommand: Command = {
@@ -95,7 +90,7 @@ export const deleteCommand: Command = {
     const { args, terminal } = invocation;
     const isByFile = args.texts('filename').length > 0;
     if (isByFile && args.positionals.length > 0) {
-      throw wrongUsage('Give -f FILE or KIND NAME, not both.', 'delete');
+      throw wrongUsage('Give -f FILE or KIND NAME, not both.');
     }
     const body = bodyOf(invocation);
     const timeoutSeconds = waitSeconds(invocation);

@@ -4,9 +4,8 @@ import { type Client, withApi } from '../../client/client.ts';
 import { namespaceFlag, selectorFlag, type Command } from '../../shell/command.ts';
 import { describeObject } from '../describe/describe-object.ts';
 import { refused } from '../../shell/failure.ts';
-import { pathOf, targetsOf } from '../../client/resources.ts';
-import type { ApiList, ApiObject } from '../../client/watch.ts';
-import { withQuery } from '../../client/api/collection.ts';
+import { targetsOf } from '../../client/resources.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 /** A cluster-scoped object has nothing in the spread namespaces of other zones. */
 const withoutSpread = (client: Client): Client =>
@@ -35,12 +34,9 @@ export const describeCommand: Command = {
     const labelSelector = args.text('selector');
     const within = args.isSet('all-namespaces') === true ? '' : namespace;
     let described = 0;
-    for (const { resource, name } of targetsOf(known, args.positionals, 'describe')) {
-      const path = pathOf(resource, within, name);
-      const objects =
-        name === ''
-          ? (await client.json<ApiList>({ path: withQuery(path, { labelSelector }) })).items
-          : [await client.json<ApiObject>({ path })];
+    for (const { resource, name } of targetsOf(known, args.positionals)) {
+      const { get, list } = collectionOf(client, resource, within);
+      const objects = name === '' ? await list({ query: { labelSelector } }) : [await get(name)];
       for (const object of objects) {
         if (described === OBJECTS_LIMIT) {
           throw refused(`More than ${OBJECTS_LIMIT} objects match: select fewer with -l SELECTOR.`);

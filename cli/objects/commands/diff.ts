@@ -126,7 +126,7 @@ export const diffCommand: Command = {
   run: async ({ args, terminal, session }) => {
     try {
       const isRecursive = args.isSet('recursive') === true;
-      const manifests = await readManifests(args.texts('filename'), isRecursive, terminal, 'diff');
+      const manifests = await readManifests(args.texts('filename'), isRecursive, terminal);
       const { client, resources, namespace } = await session();
       const placed = placeManifests(manifests, {
         resources: await resources(),

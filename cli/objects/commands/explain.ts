@@ -4,6 +4,7 @@ import type { Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { readSchemas, type Schema, type Schemas } from '../../client/openapi-schema.ts';
 import { groupVersion, type Resource, type Resources } from '../../client/resources.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 const NAME = 'explain';
 const LINE = 76;
@@ -81,10 +82,7 @@ function inVersion(
   const found = resources.ofKind(version, resource.kind);
   if (found !== undefined) return found;
   const known = resources.all.filter(({ kind }) => kind === resource.kind).map(groupVersion);
-  throw wrongUsage(
-    `--api-version ${version} has no ${resource.kind}: use ${known.join(', ')}.`,
-    NAME,
-  );
+  throw wrongUsage(`--api-version ${version} has no ${resource.kind}: use ${known.join(', ')}.`);
 }
 
 const headerOf = ({ group, kind, version }: Resource): string =>
@@ -105,7 +103,7 @@ function explain(
       const parentPath = [resource.singular, ...fields.slice(0, index)].join('.');
       const known = fieldsOf(parent).map(([one]) => one);
       const has = known.length === 0 ? 'has no fields' : `has: ${known.join(', ')}`;
-      throw wrongUsage(`There is no field ${JSON.stringify(name)}: ${parentPath} ${has}.`, NAME);
+      throw wrongUsage(`There is no field ${JSON.stringify(name)}: ${parentPath} ${has}.`);
     }
     field = next;
   }
@@ -136,14 +134,11 @@ export const explainCommand: Command = {
   asksPeer: true,
   examples: ['skein explain deployment.spec.strategy', 'skein explain service.spec --recursive'],
   run: async ({ args, terminal, session }) => {
-    const [path, ...more] = args.positionals;
-    if (path === undefined || more.length > 0) {
-      throw wrongUsage('Specify one kind or field, such as pod.spec.containers.', NAME);
-    }
+    const path = onlyArgument(args, 'Specify one kind or field, such as pod.spec.containers.');
     const { client, resources } = await session();
     const known = await resources();
     const segments = path.split('.').filter((word) => word !== '');
-    if (segments.length === 0) throw wrongUsage(`${JSON.stringify(path)} names no kind.`, NAME);
+    if (segments.length === 0) throw wrongUsage(`${JSON.stringify(path)} names no kind.`);
     const { resource, fields } = findKind(known, segments);
     const versioned = inVersion(known, resource, args.text('api-version'));
     const schemas = await readSchemas(client, versioned);

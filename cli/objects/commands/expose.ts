@@ -31,7 +31,7 @@ function oneOf(args: Arguments, flag: string, known: readonly string[]): string 
   if (given === undefined) return undefined;
   const found = known.find((one) => one.toLowerCase() === given.toLowerCase());
   if (found !== undefined) return found;
-  throw wrongUsage(`--${flag} ${given} is not one of ${known.join(', ')}.`, NAME);
+  throw wrongUsage(`--${flag} ${given} is not one of ${known.join(', ')}.`);
 }
 
 interface Selector {
@@ -76,11 +76,11 @@ function ownPorts({ resource, object }: Found): readonly Port[] {
 
 function portsOf(args: Arguments, found: Found): readonly Fields[] {
   const given = args.text('port');
-  const ports = given?.split(',').map((text) => ({ port: portOf(text, 'port', NAME) }));
+  const ports = given?.split(',').map((text) => ({ port: portOf(text, 'port') }));
   const all: readonly Port[] = ports ?? ownPorts(found);
   if (all.length === 0) {
     const name = fullName(found.resource, found.object.metadata?.name ?? '');
-    throw wrongUsage(`${name} declares no port: specify one with --port PORT.`, NAME);
+    throw wrongUsage(`${name} declares no port: specify one with --port PORT.`);
   }
   const protocol = oneOf(args, 'protocol', PROTOCOLS);
   const target = args.text('target-port');

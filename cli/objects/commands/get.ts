@@ -177,8 +177,7 @@ async function follow(invocation: Invocation, request: GetRequest): Promise<void
   const client = session.parts === undefined ? session.client : session.merged();
   const { terminal } = invocation;
   const { printer: objects, selection, isWide } = request;
-  if (request.all.length !== 1)
-    throw wrongUsage('--watch supports only one kind or object.', 'get');
+  if (request.all.length !== 1) throw wrongUsage('--watch supports only one kind or object.');
   if (request.sorting !== undefined)
     terminal.err('--watch prints changes as they arrive, unsorted.\n');
   const { resource, name, namespace } = request.all[0]!;
@@ -253,7 +252,7 @@ export const getCommand: Command = {
     const given = {
       printer: isTable ? undefined : objectPrinter(format, options),
       isWide: format === 'wide',
-      sorting: sortBy === undefined ? undefined : sortingBy(sortBy, 'get'),
+      sorting: sortBy === undefined ? undefined : sortingBy(sortBy),
       selection: {
         labelSelector: args.text('selector'),
         fieldSelector: args.text('field-selector'),

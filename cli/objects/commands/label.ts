@@ -2,16 +2,10 @@
 
 import { namespaceFlag, selectorFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
-import {
-  fullName,
-  pathOf,
-  targetsOf,
-  type Resource,
-  type Resources,
-} from '../../client/resources.ts';
+import { fullName, targetsOf, type Resource, type Resources } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
-import type { ApiList, ApiObject } from '../../client/watch.ts';
-import { withQuery } from '../../client/api/collection.ts';
+import type { ApiObject } from '../../client/watch.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 type Field = 'labels' | 'annotations';
 
@@ -26,23 +20,23 @@ interface LabelRequest {
 const isChange = (arg: string): boolean => arg.includes('=') || /[^-]-$/.test(arg);
 
 /** Separates the arguments `KIND NAME k=v other-` into objects and changes. */
-export function parseChanges(positionals: readonly string[], command: string): LabelRequest {
+export function parseChanges(positionals: readonly string[]): LabelRequest {
   const first = positionals.findIndex(isChange);
   const objectArgs = first < 0 ? positionals : positionals.slice(0, first);
   const wanted = first < 0 ? [] : positionals.slice(first);
   const changes: Record<string, string | null> = {};
   for (const arg of wanted) {
     if (!isChange(arg)) {
-      throw wrongUsage(`${JSON.stringify(arg)} follows a change: list the objects first.`, command);
+      throw wrongUsage(`${JSON.stringify(arg)} follows a change: list the objects first.`);
     }
     const at = arg.indexOf('=');
     const key = at < 0 ? arg.slice(0, -1) : arg.slice(0, at);
-    if (key === '') throw wrongUsage(`${JSON.stringify(arg)} has no key.`, command);
-    if (Object.hasOwn(changes, key)) throw wrongUsage(`${key} is changed twice.`, command);
+    if (key === '') throw wrongUsage(`${JSON.stringify(arg)} has no key.`);
+    if (Object.hasOwn(changes, key)) throw wrongUsage(`${key} is changed twice.`);
     changes[key] = at < 0 ? null : arg.slice(at + 1);
   }
   if (wanted.length === 0) {
-    throw wrongUsage('Specify a change: KEY=VALUE sets a key, KEY- removes it.', command);
+    throw wrongUsage('Specify a change: KEY=VALUE sets a key, KEY- removes it.');
   }
   return { args: objectArgs, changes };
 }
@@ -57,18 +51,17 @@ async function findObjects(
   { client, namespace }: Session,
   resources: Resources,
   objectArgs: readonly string[],
-  command: string,
 ): Promise<readonly Found[]> {
   const labelSelector = args.text('selector');
   const found: Found[] = [];
-  for (const { resource, name } of targetsOf(resources, objectArgs, command)) {
-    const path = pathOf(resource, namespace, name);
-    if (name !== '') found.push({ resource, object: await client.json<ApiObject>({ path }) });
+  for (const { resource, name } of targetsOf(resources, objectArgs)) {
+    const objects = collectionOf(client, resource, namespace);
+    if (name !== '') found.push({ resource, object: await objects.get(name) });
     else if (labelSelector === undefined && args.isSet('all') !== true) {
-      throw wrongUsage(`Specify ${resource.plural} by name, with -l, or with --all.`, command);
+      throw wrongUsage(`Specify ${resource.plural} by name, with -l, or with --all.`);
     } else {
-      const list = await client.json<ApiList>({ path: withQuery(path, { labelSelector }) });
-      found.push(...list.items.map((object) => ({ resource, object })));
+      const list = await objects.list({ query: { labelSelector } });
+      found.push(...list.map((object) => ({ resource, object })));
     }
   }
   return found;
@@ -102,10 +95,10 @@ function changing(command: string, field: Field, done: string): Command {
     examples: [`skein ${command} node peer-2 skein.dev/rack=b`, `skein ${command} pods --all old-`],
     run: async (invocation) => {
       const { args, terminal } = invocation;
-      const { args: words, changes } = parseChanges(args.positionals, command);
+      const { args: words, changes } = parseChanges(args.positionals);
       const session = await invocation.session();
       const resources = await session.resources();
-      const found = await findObjects(invocation, session, resources, words, command);
+      const found = await findObjects(invocation, session, resources, words);
       for (const one of found) {
         checkOverwrite(one, field, changes, args.isSet('overwrite') === true);
       }
@@ -115,14 +108,8 @@ function changing(command: string, field: Field, done: string): Command {
         const isChanged = Object.entries(changes).some(
           ([key, value]) => (now[key] ?? null) !== value,
         );
-        if (isChanged) {
-          await session.client.json({
-            method: 'PATCH',
-            path: pathOf(resource, namespace, name),
-            body: { metadata: { [field]: changes } },
-            contentType: 'application/merge-patch+json',
-          });
-        }
+        const objects = collectionOf(session.client, resource, namespace);
+        if (isChanged) await objects.patch(name, { metadata: { [field]: changes } });
         terminal.out(`${fullName(resource, name)} ${isChanged ? done : `not ${done}`}\n`);
       }
     },

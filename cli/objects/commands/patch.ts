@@ -25,11 +25,11 @@ function readPatch({ args, terminal }: Invocation): object {
   const given = args.text('patch');
   const path = args.text('patch-file');
   if ((given === undefined) === (path === undefined)) {
-    throw wrongUsage('Specify the patch with either -p PATCH or --patch-file FILE.', NAME);
+    throw wrongUsage('Specify the patch with either -p PATCH or --patch-file FILE.');
   }
-  if (path === undefined) return structureOf(given!, '-p', NAME);
+  if (path === undefined) return structureOf(given!, '-p');
   try {
-    return structureOf(readFileSync(resolve(terminal.directory, path), 'utf8'), path, NAME);
+    return structureOf(readFileSync(resolve(terminal.directory, path), 'utf8'), path);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === undefined) throw error;
     throw refused(`Cannot read ${path}: ${(error as Error).message}.`);
@@ -40,13 +40,13 @@ function contentTypeOf({ args }: Invocation, patch: object): string {
   const type = args.text('type') ?? 'strategic';
   const contentType = TYPES[type];
   if (contentType === undefined) {
-    throw wrongUsage(`--type ${type} is not one of ${Object.keys(TYPES).join(', ')}.`, NAME);
+    throw wrongUsage(`--type ${type} is not one of ${Object.keys(TYPES).join(', ')}.`);
   }
   if (Array.isArray(patch) !== (type === 'json')) {
     const example =
       type === 'json' ? '[{"op": "remove", "path": "/spec/paused"}]' : '{"spec": {…}}';
     const hint = type === 'json' ? '' : ' A list of operations needs --type json.';
-    throw wrongUsage(`A patch of type ${type} looks like ${example}.${hint}`, NAME);
+    throw wrongUsage(`A patch of type ${type} looks like ${example}.${hint}`);
   }
   return contentType;
 }

@@ -48,9 +48,9 @@ function conditionGoal(text: string): Goal {
 function pathGoal(text: string): Goal {
   const [, path = '', wanted] = /^(\{.*\}|[^={]+)(?:=(.*))?$/s.exec(text) ?? [];
   if (path === '' || wanted === '') {
-    throw wrongUsage(`--for jsonpath=${text} is not jsonpath='{.status.phase}'=Running.`, NAME);
+    throw wrongUsage(`--for jsonpath=${text} is not jsonpath='{.status.phase}'=Running.`);
   }
-  const steps = readingPath(`--for jsonpath=${text}`, NAME, () => parseLoosePath(path));
+  const steps = readingPath(`--for jsonpath=${text}`, () => parseLoosePath(path));
   const isReached = (object: ApiObject): boolean => {
     const values = evaluatePath(steps, object);
     if (wanted === undefined) return values.length > 0;
@@ -68,15 +68,15 @@ function goalOf(text: string | undefined): Goal {
   if (kind === 'create' && value === '') return { type: 'create', isReached: () => true };
   if (kind === 'delete' && value === '') return { type: 'delete', isReached: () => false };
   const known = `condition=NAME, jsonpath='{PATH}'=VALUE, create or delete`;
-  if (text === undefined) throw wrongUsage(`Specify what to wait for: --for ${known}.`, NAME);
-  throw wrongUsage(`--for ${text} is invalid: use ${known}.`, NAME);
+  if (text === undefined) throw wrongUsage(`Specify what to wait for: --for ${known}.`);
+  throw wrongUsage(`--for ${text} is invalid: use ${known}.`);
 }
 
 function timeoutMsOf({ args }: Invocation): number {
   const text = args.text('timeout') ?? '30s';
   const timeoutMs = parseWaitMs(text);
   if (timeoutMs === undefined) {
-    throw wrongUsage(`--timeout ${JSON.stringify(text)} is not a time such as 30s or 5m.`, NAME);
+    throw wrongUsage(`--timeout ${JSON.stringify(text)} is not a time such as 30s or 5m.`);
   }
   return timeoutMs < 0 ? WEEK_MS : timeoutMs;
 }
@@ -147,7 +147,7 @@ async function namedObjects(invocation: Invocation): Promise<readonly Asked[]> {
     if (asked.name !== '') named.push(asked);
     else if (!isChosen) {
       const { plural } = asked.resource;
-      throw wrongUsage(`Specify ${plural} by name, with -l SELECTOR, or with --all.`, NAME);
+      throw wrongUsage(`Specify ${plural} by name, with -l SELECTOR, or with --all.`);
     } else {
       for (const { object } of await objectsOf(client, asked, selection)) {
         const { name = '', namespace = '' } = object.metadata ?? {};

@@ -22,8 +22,8 @@ const ruleFlags: FlagDefinitions = {
 async function rulesOf({ args, command, invocation }: Order): Promise<readonly Fields[]> {
   const verbs = listed(args, 'verb');
   const wanted = listed(args, 'resource');
-  if (verbs.length === 0) throw wrongUsage(`\`skein ${command}\` needs --verb.`, command);
-  if (wanted.length === 0) throw wrongUsage(`\`skein ${command}\` needs --resource.`, command);
+  if (verbs.length === 0) throw wrongUsage(`\`skein ${command}\` needs --verb.`);
+  if (wanted.length === 0) throw wrongUsage(`\`skein ${command}\` needs --resource.`);
   const { resources } = await invocation.session();
   const known = await resources();
   const groups = new Map<string, string[]>();
@@ -94,13 +94,13 @@ const subjectFlags: FlagDefinitions = {
   },
 };
 
-function subjectsOf({ args, command }: Order): readonly Fields[] {
+function subjectsOf({ args }: Order): readonly Fields[] {
   const named = (flag: string, kind: string): readonly Fields[] =>
     args.texts(flag).map((name) => ({ apiGroup: GROUP, kind, name }));
   const accounts = args.texts('serviceaccount').map((text) => {
     const [namespace, name, ...more] = text.split(':');
     if (namespace && name && more.length === 0) return { kind: 'ServiceAccount', name, namespace };
-    throw wrongUsage(`--serviceaccount ${JSON.stringify(text)} is not NAMESPACE:NAME.`, command);
+    throw wrongUsage(`--serviceaccount ${JSON.stringify(text)} is not NAMESPACE:NAME.`);
   });
   return [...named('user', 'User'), ...named('group', 'Group'), ...accounts];
 }
@@ -119,7 +119,7 @@ const roleBinding: Maker = {
     const own = order.args.text('role');
     const shared = order.args.text('clusterrole');
     if ((own === undefined) === (shared === undefined)) {
-      throw wrongUsage('Specify either --role or --clusterrole.', order.command);
+      throw wrongUsage('Specify either --role or --clusterrole.');
     }
     const kind = own === undefined ? 'ClusterRole' : 'Role';
     return {

@@ -27,7 +27,7 @@ function readBytes({ invocation }: Order, path: string): Buffer {
 /** The files that one --from-file names, each with its key. */
 function filesOf(order: Order, given: string): readonly (readonly [string, string])[] {
   const at = given.indexOf('=');
-  if (at >= 0) return [pairOf(given, 'from-file', order.command)];
+  if (at >= 0) return [pairOf(given, 'from-file')];
   const path = resolve(order.invocation.terminal.directory, given);
   const isDirectory = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
   if (!isDirectory) return [[basename(path), given]];
@@ -48,7 +48,7 @@ function linesOf(order: Order, path: string): readonly (readonly [string, Buffer
     .filter((line) => line !== '' && !line.startsWith('#'))
     .flatMap((line): (readonly [string, Buffer])[] => {
       if (line.includes('=')) {
-        const [key, value] = pairOf(line, 'from-env-file', order.command);
+        const [key, value] = pairOf(line, 'from-env-file');
         return [[key, Buffer.from(value)]];
       }
       const value = environment[line];
@@ -58,10 +58,10 @@ function linesOf(order: Order, path: string): readonly (readonly [string, Buffer
 
 /** All data from the flags, by key. */
 function dataOf(order: Order): ReadonlyMap<string, Buffer> {
-  const { args, command } = order;
+  const { args } = order;
   const all = [
     ...args.texts('from-literal').map((text): [string, Buffer] => {
-      const [key, value] = pairOf(text, 'from-literal', command);
+      const [key, value] = pairOf(text, 'from-literal');
       return [key, Buffer.from(value)];
     }),
     ...args
@@ -72,7 +72,7 @@ function dataOf(order: Order): ReadonlyMap<string, Buffer> {
   ];
   const data = new Map<string, Buffer>();
   for (const [key, bytes] of all) {
-    if (data.has(key)) throw wrongUsage(`The key ${JSON.stringify(key)} is given twice.`, command);
+    if (data.has(key)) throw wrongUsage(`The key ${JSON.stringify(key)} is given twice.`);
     data.set(key, bytes);
   }
   return data;

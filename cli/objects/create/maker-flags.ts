@@ -40,7 +40,7 @@ export function neededText(
 ): string {
   const text = args.text(flag);
   if (text !== undefined && text !== '') return text;
-  throw wrongUsage(`\`skein ${command}\` needs --${flag}.`, command);
+  throw wrongUsage(`\`skein ${command}\` needs --${flag}.`);
 }
 
 /** The values of a flag that can be repeated and can contain lists: `--verb get,list --verb watch`. */
@@ -48,15 +48,15 @@ export const listed = (args: Arguments, flag: string): readonly string[] =>
   args.texts(flag).flatMap((text) => text.split(',').filter((part) => part !== ''));
 
 /** Splits `a=b`. Throws a usage error. */
-export function pairOf(text: string, flag: string, command: string): readonly [string, string] {
+export function pairOf(text: string, flag: string): readonly [string, string] {
   const at = text.indexOf('=');
   if (at > 0) return [text.slice(0, at), text.slice(at + 1)];
-  throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not KEY=VALUE.`, command);
+  throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not KEY=VALUE.`);
 }
 
 /** Parses `a=b,c=d` into fields. Undefined if the flag is missing. */
-export function pairsOf({ args, command }: Pick<Order, 'args' | 'command'>, flag: string) {
-  const pairs = listed(args, flag).map((text) => pairOf(text, flag, command));
+export function pairsOf({ args }: Pick<Order, 'args' | 'command'>, flag: string) {
+  const pairs = listed(args, flag).map((text) => pairOf(text, flag));
   return pairs.length === 0 ? undefined : Object.fromEntries(pairs);
 }
 
@@ -65,10 +65,10 @@ export const numberOrText = (text: string): number | string =>
   /^\d+$/.test(text) ? Number(text) : text;
 
 /** Parses a port number. Throws a usage error if the number is out of range. */
-export function portOf(text: string, flag: string, command: string): number {
+export function portOf(text: string, flag: string): number {
   const port = /^\d{1,5}$/.test(text) ? Number(text) : 0;
   if (port >= 1 && port <= 65_535) return port;
-  throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not a port from 1 to 65535.`, command);
+  throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not a port from 1 to 65535.`);
 }
 
 /** The namespace only becomes part of the object if a flag names it. */

@@ -11,16 +11,16 @@ const TYPES: Readonly<Record<string, string>> = {
   externalname: 'ExternalName',
 };
 
-function portsOf({ args, command }: Order): readonly Fields[] {
+function portsOf({ args }: Order): readonly Fields[] {
   const nodePort = args.text('node-port');
   return listed(args, 'tcp').map((text) => {
     const [port = '', target = port] = text.split(':');
     return {
       name: text.replace(':', '-'),
-      port: portOf(port, 'tcp', command),
+      port: portOf(port, 'tcp'),
       protocol: 'TCP',
       targetPort: numberOrText(target),
-      ...(nodePort === undefined ? {} : { nodePort: portOf(nodePort, 'node-port', command) }),
+      ...(nodePort === undefined ? {} : { nodePort: portOf(nodePort, 'node-port') }),
     };
   });
 }
@@ -46,7 +46,7 @@ const service: Maker = {
     const clusterIP = args.text('clusterip');
     const ports = portsOf(order);
     if (ports.length === 0 && clusterIP !== 'None' && type !== 'externalname') {
-      throw wrongUsage(`\`skein ${command}\` needs --tcp PORT[:TARGET].`, command);
+      throw wrongUsage(`\`skein ${command}\` needs --tcp PORT[:TARGET].`);
     }
     const externalName = type === 'externalname' ? neededText(order, 'external-name') : undefined;
     return {
@@ -64,10 +64,10 @@ const service: Maker = {
   },
 };
 
-function backendOf(text: string, flag: string, command: string): Fields {
+function backendOf(text: string, flag: string): Fields {
   const [, name, port] = /^([^:]+):([^:]+)$/.exec(text) ?? [];
   if (name === undefined || port === undefined) {
-    throw wrongUsage(`--${flag} ${JSON.stringify(text)} does not name SERVICE:PORT.`, command);
+    throw wrongUsage(`--${flag} ${JSON.stringify(text)} does not name SERVICE:PORT.`);
   }
   const wanted = numberOrText(port);
   return {
@@ -83,14 +83,11 @@ interface Rule {
 }
 
 /** Parses `HOST/PATH=SERVICE:PORT[,tls[=SECRET]]`. A path that ends in * includes everything below it. */
-function ruleOf(text: string, command: string): Rule {
+function ruleOf(text: string): Rule {
   const [, host, path, backend, tls] =
     /^([^/=]*)(\/[^=]*)=([^,]+)(?:,(tls(?:=.*)?))?$/.exec(text) ?? [];
   if (host === undefined || path === undefined || backend === undefined) {
-    throw wrongUsage(
-      `--rule ${JSON.stringify(text)} is not HOST/PATH=SERVICE:PORT[,tls=SECRET].`,
-      command,
-    );
+    throw wrongUsage(`--rule ${JSON.stringify(text)} is not HOST/PATH=SERVICE:PORT[,tls=SECRET].`);
   }
   const isPrefix = path.endsWith('*');
   return {
@@ -98,7 +95,7 @@ function ruleOf(text: string, command: string): Rule {
     path: {
       path: isPrefix ? path.slice(0, -1) : path,
       pathType: isPrefix ? 'Prefix' : 'Exact',
-      backend: backendOf(backend, 'rule', command),
+      backend: backendOf(backend, 'rule'),
     },
     secret: tls?.slice('tls='.length),
   };
@@ -125,10 +122,10 @@ const ingress: Maker = {
   examples: ['skein create ingress web --rule "example.org/*=web:80"'],
   make: (order) => {
     const { args, command } = order;
-    const rules = args.texts('rule').map((text) => ruleOf(text, command));
+    const rules = args.texts('rule').map((text) => ruleOf(text));
     const backend = args.text('default-backend');
     if (rules.length === 0 && backend === undefined) {
-      throw wrongUsage(`\`skein ${command}\` needs --rule or --default-backend.`, command);
+      throw wrongUsage(`\`skein ${command}\` needs --rule or --default-backend.`);
     }
     const hosts = [...new Set(rules.map(({ host }) => host))];
     const secrets = [...new Set(rules.flatMap(({ secret }) => secret ?? []))];
@@ -138,8 +135,7 @@ const ingress: Maker = {
       metadata: givenFields({ annotations: pairsOf(order, 'annotation') }),
       spec: givenFields({
         ingressClassName: args.text('class'),
-        defaultBackend:
-          backend === undefined ? undefined : backendOf(backend, 'default-backend', command),
+        defaultBackend: backend === undefined ? undefined : backendOf(backend, 'default-backend'),
         rules:
           rules.length === 0
             ? undefined

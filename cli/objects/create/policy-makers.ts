@@ -54,18 +54,17 @@ const disruptionBudget: Maker = {
   },
   examples: ['skein create poddisruptionbudget web --selector app=web --min-available 1'],
   make: (order) => {
-    const { args, command } = order;
+    const { args } = order;
     neededText(order, 'selector');
     const amounts = ['min-available', 'max-unavailable'].map((flag) => {
       const text = args.text(flag);
       if (text === undefined || /^\d+%?$/.test(text)) return text;
       throw wrongUsage(
         `--${flag} ${JSON.stringify(text)} is not a number or a percentage, such as 2 or 50%.`,
-        command,
       );
     });
     if (amounts.filter((one) => one !== undefined).length !== 1) {
-      throw wrongUsage('Specify either --min-available or --max-unavailable.', command);
+      throw wrongUsage('Specify either --min-available or --max-unavailable.');
     }
     const [minAvailable, maxUnavailable] = amounts.map((text) => text && numberOrText(text));
     return {
@@ -96,15 +95,15 @@ const priorityClass: Maker = {
   },
   examples: ['skein create priorityclass urgent --value 1000 --description "What must not wait"'],
   make: (order) => {
-    const { args, command } = order;
+    const { args } = order;
     const value = neededText(order, 'value');
     if (!/^-?\d{1,10}$/.test(value)) {
-      throw wrongUsage(`--value ${JSON.stringify(value)} is not a whole number.`, command);
+      throw wrongUsage(`--value ${JSON.stringify(value)} is not a whole number.`);
     }
     const preemptionPolicy = args.text('preemption-policy') ?? PREEMPTION[0]!;
     if (!PREEMPTION.includes(preemptionPolicy)) {
       const known = PREEMPTION.join(', ');
-      throw wrongUsage(`--preemption-policy ${preemptionPolicy} is not one of ${known}.`, command);
+      throw wrongUsage(`--preemption-policy ${preemptionPolicy} is not one of ${known}.`);
     }
     return {
       apiVersion: 'scheduling.k8s.io/v1',

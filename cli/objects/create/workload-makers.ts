@@ -1,7 +1,6 @@
 // `skein create` for Deployments, Jobs and CronJobs.
 
 import { refused, wrongUsage } from '../../shell/failure.ts';
-import { pathOf } from '../../client/resources.ts';
 import type { ApiObject } from '../../client/watch.ts';
 import {
   givenFields,
@@ -11,6 +10,7 @@ import {
   type Maker,
   type Order,
 } from './maker-flags.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 const imageFlag = { value: 'IMAGE', help: 'the image that it runs' };
 
@@ -36,16 +36,16 @@ const deployment: Maker = {
   },
   examples: ['skein create deployment web --image nginx --replicas 3 --port 80'],
   make: (order) => {
-    const { args, command, name } = order;
+    const { args, name } = order;
     neededText(order, 'image');
     const images = args.texts('image');
     if (images.length > 1 && args.rest.length > 0) {
-      throw wrongUsage('A command after -- needs one --image, not several.', command);
+      throw wrongUsage('A command after -- needs one --image, not several.');
     }
     const port = args.text('port');
     const more = givenFields({
       command: args.rest.length === 0 ? undefined : args.rest,
-      ports: port === undefined ? undefined : [{ containerPort: portOf(port, 'port', command) }],
+      ports: port === undefined ? undefined : [{ containerPort: portOf(port, 'port') }],
     });
     const labels = { app: name };
     return {
@@ -72,14 +72,14 @@ function jobSpec({ args, name }: Order, image: string, restartPolicy: string): F
 }
 
 /** The Job that a CronJob would start now. The CronJob becomes its owner. */
-async function jobOfCronJob({ invocation, command }: Order, from: string): Promise<ApiObject> {
-  const [kind, name] = from.split('/');
+async function jobOfCronJob({ invocation }: Order, from: string): Promise<ApiObject> {
+  const [kind = '', name = ''] = from.split('/');
   const { client, resources, namespace } = await invocation.session();
-  const resource = name ? (await resources()).named(kind!) : undefined;
+  const resource = name ? (await resources()).named(kind) : undefined;
   if (resource?.kind !== 'CronJob') {
-    throw wrongUsage(`--from ${JSON.stringify(from)} is not cronjob/NAME.`, command);
+    throw wrongUsage(`--from ${JSON.stringify(from)} is not cronjob/NAME.`);
   }
-  const owner = await client.json<ApiObject>({ path: pathOf(resource, namespace, name) });
+  const owner = await collectionOf(client, resource, namespace).get(name);
   const { metadata, spec } = (owner.spec?.['jobTemplate'] ?? {}) as ApiObject;
   if (owner.metadata?.uid === undefined) throw refused(`${from} has no uid.`);
   return {
@@ -90,7 +90,7 @@ async function jobOfCronJob({ invocation, command }: Order, from: string): Promi
         {
           apiVersion: 'batch/v1',
           kind: 'CronJob',
-          name: name!,
+          name,
           uid: owner.metadata.uid,
           controller: true,
         } as never,
@@ -121,10 +121,7 @@ const job: Maker = {
     if (order.args.text('image') === undefined && order.args.rest.length === 0) {
       return { ...typed, ...(await jobOfCronJob(order, from)) };
     }
-    throw wrongUsage(
-      '--from takes the image and the command from the CronJob: omit them.',
-      order.command,
-    );
+    throw wrongUsage('--from takes the image and the command from the CronJob: omit them.');
   },
 };
 
@@ -147,7 +144,7 @@ const cronJob: Maker = {
   make: (order) => {
     const restart = order.args.text('restart') ?? RESTARTS[0]!;
     if (!RESTARTS.includes(restart)) {
-      throw wrongUsage(`--restart ${restart} is not one of ${RESTARTS.join(', ')}.`, order.command);
+      throw wrongUsage(`--restart ${restart} is not one of ${RESTARTS.join(', ')}.`);
     }
     const spec = jobSpec(order, neededText(order, 'image'), restart);
     return {

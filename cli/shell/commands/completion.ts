@@ -98,10 +98,7 @@ export const completionCommand: Command = {
     const script = Object.hasOwn(SCRIPTS, shell) ? SCRIPTS[shell] : undefined;
     if (script === undefined || asking !== undefined) {
       const known = Object.keys(SCRIPTS).join(', ');
-      throw wrongUsage(
-        `Specify a shell: one of ${known}, not "${args.positionals.join(' ')}".`,
-        NAME,
-      );
+      throw wrongUsage(`Specify a shell: one of ${known}, not "${args.positionals.join(' ')}".`);
     }
     terminal.out(script);
   },

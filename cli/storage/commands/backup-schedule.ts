@@ -1,13 +1,13 @@
 // `skein backup schedule`: sets, shows or removes the schedule of automatic backups.
 
 import type { Command, Invocation } from '../../shell/command.ts';
-import { parseSeconds } from '../../shell/durations.ts';
 import { isNotFound, wrongUsage } from '../../shell/failure.ts';
 import { givenPassphrase, passphraseFlag } from '../passphrase-flags.ts';
 import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';
 import { lockFor, newPassphrase, type BackupScheduleObject } from '../../../actors/index.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 import { scheduleBackups, unsavedText } from '../backup-schedule.ts';
+import { secondsFlag } from '../../shell/argument-checks.ts';
 
 const NAME = 'backup schedule';
 const DAY = '24h';
@@ -40,15 +40,11 @@ function scheduleText(found: BackupScheduleObject): string {
 function parseTime(text: string): number {
   const [, hours, minutes] = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(text) ?? [];
   if (hours !== undefined) return Number(hours) * 3_600 + Number(minutes) * 60;
-  throw wrongUsage(`--at ${JSON.stringify(text)} is not a time such as 03:00.`, NAME);
+  throw wrongUsage(`--at ${JSON.stringify(text)} is not a time such as 03:00.`);
 }
 
 async function set({ args, terminal, session }: Invocation, to: string): Promise<void> {
-  const every = args.text('every') ?? DAY;
-  const everySeconds = parseSeconds(every);
-  if (everySeconds === undefined) {
-    throw wrongUsage(`--every ${JSON.stringify(every)} is not a time such as 6h or 7d.`, NAME);
-  }
+  const everySeconds = secondsFlag(args, 'every', DAY, { allowsZero: true });
   const atSeconds = parseTime(args.text('at') ?? '00:00');
   const given = await givenPassphrase(args, terminal);
   const passphrase = given ?? newPassphrase();
@@ -84,12 +80,12 @@ async function schedule(invocation: Invocation): Promise<void> {
   const [to, ...more] = args.positionals;
   const isEnd = args.isSet('off') === true;
   if (more.length > 0 || (isEnd && to !== undefined)) {
-    throw wrongUsage('Specify one directory or bucket, or --off.', NAME);
+    throw wrongUsage('Specify one directory or bucket, or --off.');
   }
-  assertFreezeHasVolumes(args, NAME);
+  assertFreezeHasVolumes(args);
   if (to !== undefined) return set(invocation, to);
   if (args.isSet('volumes') === true) {
-    throw wrongUsage('--volumes needs the directory or bucket of the schedule.', NAME);
+    throw wrongUsage('--volumes needs the directory or bucket of the schedule.');
   }
   const { client } = await session();
   try {

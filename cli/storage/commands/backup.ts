@@ -2,18 +2,18 @@
 
 import { resolve } from 'node:path';
 import type { Command, Invocation } from '../../shell/command.ts';
-import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { EXIT } from '../../shell/failure.ts';
 import { givenPassphrase, passphraseFlag } from '../passphrase-flags.ts';
 import { boundClaims } from '../claim-data.ts';
 import type { SavedClaim } from '../frozen-claim.ts';
 import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';
 import { assertReplaceable, backUpVolumes, writeBackup } from '../backup.ts';
 import { lockFor, newPassphrase, readBackupLabel } from '../../../actors/index.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 async function backup({ args, terminal, session }: Invocation): Promise<number> {
-  const [name, ...more] = args.positionals;
-  if (name === undefined || more.length > 0) throw wrongUsage('Name one file to write.', 'backup');
-  assertFreezeHasVolumes(args, 'backup');
+  const name = onlyArgument(args, 'Name one file to write.');
+  assertFreezeHasVolumes(args);
   const path = resolve(terminal.directory, name);
   await assertReplaceable(path, name);
   const given = await givenPassphrase(args, terminal);

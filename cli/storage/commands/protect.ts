@@ -12,6 +12,7 @@ import type { Command } from '../../shell/command.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
 import { printProtection } from '../protection-text.ts';
+import { onlyArgument, secondsFlag } from '../../shell/argument-checks.ts';
 
 const NAME = 'protect';
 const DEFAULT_TIMEOUT = '10m';
@@ -43,31 +44,22 @@ export const protectCommand: Command = {
     'skein protect shop',
   ],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), NAME);
-    const [namespace, ...more] = args.positionals;
-    if (namespace === undefined || more.length > 0)
-      throw wrongUsage('Specify one namespace.', NAME);
-    const [given, maxDataLoss, timeout = DEFAULT_TIMEOUT] = [
-      'survive',
-      'max-data-loss',
-      'timeout',
-    ].map(args.text);
+    const format = outputFormat(args.text('output'));
+    const namespace = onlyArgument(args, 'Specify one namespace.');
+    const given = args.text('survive');
+    const maxDataLoss = args.text('max-data-loss');
     const survive = GOALS.find((goal) => goal === given);
-    const seconds = parseSeconds(timeout);
+    const seconds = secondsFlag(args, 'timeout', DEFAULT_TIMEOUT, { allowsZero: true });
     if (given !== undefined && given !== 'nothing' && survive === undefined)
-      throw wrongUsage(`--survive ${JSON.stringify(given)} is not machine, zone or nothing.`, NAME);
-    if (seconds === undefined)
-      throw wrongUsage(`--timeout ${JSON.stringify(timeout)} is not a time such as 2m.`, NAME);
+      throw wrongUsage(`--survive ${JSON.stringify(given)} is not machine, zone or nothing.`);
     const lossSeconds = parseSeconds(maxDataLoss ?? '') ?? 0;
     if (maxDataLoss !== undefined && (survive !== 'zone' || lossSeconds === 0))
       throw wrongUsage(
         `--max-data-loss ${JSON.stringify(maxDataLoss)} needs --survive zone, and a time such as 90s.`,
-        NAME,
       );
     if (maxDataLoss !== undefined && lossSeconds * 1_000 < USEFUL_LIMIT_MS)
       throw wrongUsage(
         `--max-data-loss ${maxDataLoss} would rule out automatic failover. It limits the upper bound of the loss, which includes the time to notice a failure: give at least ${USEFUL_LIMIT_MS / 1_000}s.`,
-        NAME,
       );
     const isDryRun = args.isSet('dry-run') === true;
     const context = { ...(await session()), terminal };

@@ -15,7 +15,6 @@ async function restoreVolumes({ args, terminal, session }: Invocation): Promise<
   if (file === undefined || isNarrowed || args.isSet('overwrite') || args.isSet('dry-run')) {
     throw wrongUsage(
       '--volumes fills all claims that wait for their data: specify only the file. Claims that are restored by name or namespace get their data without it.',
-      'restore',
     );
   }
   const passphrase = await neededPassphrase(args, terminal);
@@ -24,21 +23,18 @@ async function restoreVolumes({ args, terminal, session }: Invocation): Promise<
 }
 
 const namedIn = (resources: Resources, targetArgs: readonly string[]): readonly NamedObject[] =>
-  targetsOf(resources, targetArgs, 'restore').map(({ resource, name }) => {
+  targetsOf(resources, targetArgs).map(({ resource, name }) => {
     if (name !== '') return { kind: resource.kind, name };
-    throw wrongUsage(`Specify ${resource.plural} by name: KIND/NAME.`, 'restore');
+    throw wrongUsage(`Specify ${resource.plural} by name: KIND/NAME.`);
   });
 
 async function restore(invocation: Invocation): Promise<number> {
   const { args, terminal, session } = invocation;
   if (args.isSet('volumes') === true) return restoreVolumes(invocation);
   const [file, ...targetArgs] = args.positionals;
-  if (file === undefined) throw wrongUsage('Specify a backup file.', 'restore');
+  if (file === undefined) throw wrongUsage('Specify a backup file.');
   if (targetArgs.length === 0 && args.text('namespace') === undefined) {
-    throw wrongUsage(
-      'Specify what to restore: --namespace NAME, KIND/NAME or --volumes.',
-      'restore',
-    );
+    throw wrongUsage('Specify what to restore: --namespace NAME, KIND/NAME or --volumes.');
   }
   const passphrase = await neededPassphrase(args, terminal);
   const context = { ...(await session()), terminal };

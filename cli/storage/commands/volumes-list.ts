@@ -6,10 +6,11 @@ import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import { namespaceFlag, type Command } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
-import { isForbidden, wrongUsage } from '../../shell/failure.ts';
+import { isForbidden } from '../../shell/failure.ts';
 import { readTrash, trashNote } from '../deleted-volumes.ts';
 import { type ListedVolume, listVolumes } from '../volume-listing.ts';
 import { openTrashContext } from '../volume-flags.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const NAME = 'volumes';
 
@@ -63,12 +64,11 @@ export const volumesCommand: Command = {
   asksPeer: true,
   examples: ['skein volumes', 'skein volumes -n shop'],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), NAME);
-    if (args.positionals.length > 0)
-      throw wrongUsage(
-        'Give no argument, or a subcommand: `skein volumes move`, `skein volumes import`, `skein volumes export`, `skein volumes trash`, `skein volumes undelete`, `skein volumes purge`.',
-        NAME,
-      );
+    const format = outputFormat(args.text('output'));
+    expectNoArguments(
+      args,
+      'Give no argument, or a subcommand: `skein volumes move`, `skein volumes import`, `skein volumes export`, `skein volumes trash`, `skein volumes undelete`, `skein volumes purge`.',
+    );
     const opened = await session();
     const named = args.isSet('all-namespaces') === true ? '' : args.text('namespace');
     const items = await listVolumes(opened, named ?? '').catch((error: unknown) =>

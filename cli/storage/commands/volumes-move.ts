@@ -32,14 +32,14 @@ export const volumesMoveCommand: Command = {
     'skein volumes move db-data -n shop --class replicated',
   ],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), NAME);
+    const format = outputFormat(args.text('output'));
     const [claim, ...others] = args.positionals.map(claimNameOf);
     const to = args.text('to');
     const storageClassName = args.text('class');
     const isCancel = args.isSet('cancel') === true;
-    if (claim === undefined) throw wrongUsage('Specify a claim: `skein volumes` lists them.', NAME);
+    if (claim === undefined) throw wrongUsage('Specify a claim: `skein volumes` lists them.');
     if (isCancel === ((to ?? storageClassName) !== undefined))
-      throw wrongUsage('Give --to MACHINE, --class CLASS or both; or only --cancel.', NAME);
+      throw wrongUsage('Give --to MACHINE, --class CLASS or both; or only --cancel.');
     const context = { ...(await session()), terminal };
     const { namespace } = context;
     if (isCancel) {

@@ -4,7 +4,7 @@ import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirmation.ts';
-import { agoText, parseSeconds } from '../../shell/durations.ts';
+import { agoText } from '../../shell/durations.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import {
   claimOfCopy,
@@ -21,21 +21,12 @@ import { type PurgeSelection, purgeVolumes, setRetention } from '../trash-erasur
 import type { TrashSettings } from '../../../actors/index.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 import { claimNameOf, openTrashContext } from '../volume-flags.ts';
+import { expectNoArguments, secondsFlag } from '../../shell/argument-checks.ts';
 
 const DEFAULT_TIMEOUT = '2m';
 
 const durationText = (seconds: number): string =>
   agoText(new Date(0).toISOString(), seconds * 1_000);
-
-function secondsOf({ args, command }: Invocation, flag: string, fallback = ''): number {
-  const text = args.text(flag) ?? fallback;
-  const seconds = parseSeconds(text);
-  if (seconds !== undefined) return seconds;
-  throw wrongUsage(
-    `--${flag} ${JSON.stringify(text)} is not a duration: write it like 90s, 12h or 7d.`,
-    command.name,
-  );
-}
 
 function periodText(zone: string, { spec: { keepSeconds } }: TrashSettings): string {
   const subject = zone === '' ? 'Machines' : `The machines of zone ${zone}`;
@@ -46,7 +37,7 @@ function periodText(zone: string, { spec: { keepSeconds } }: TrashSettings): str
 
 /** Throws unless the user agrees. */
 async function confirmErasure(
-  { args, terminal, command }: Invocation,
+  { args, terminal }: Invocation,
   copies: readonly Copy[],
 ): Promise<void> {
   if (args.isSet('yes') === true) return;
@@ -54,16 +45,16 @@ async function confirmErasure(
   if (!terminal.isInteractive)
     throw wrongUsage(
       'This would erase these copies permanently. To do so without a terminal, add --yes.',
-      command.name,
     );
   await confirm(terminal, 'This erases the data permanently. Type yes to continue: ');
 }
 
 async function setPeriod(invocation: Invocation): Promise<void> {
-  const { args, terminal, command } = invocation;
+  const { args, terminal } = invocation;
   if (args.text('namespace') !== undefined)
-    throw wrongUsage('--keep applies to all namespaces: leave -n out.', command.name);
-  const keepSeconds = args.text('keep') === 'off' ? 0 : secondsOf(invocation, 'keep');
+    throw wrongUsage('--keep applies to all namespaces: leave -n out.');
+  const keepSeconds =
+    args.text('keep') === 'off' ? 0 : secondsFlag(args, 'keep', '', { allowsZero: true });
   const { results, failures } = await setRetention(
     await openTrashContext(invocation),
     keepSeconds,
@@ -107,10 +98,9 @@ export const volumesTrashCommand: Command = {
   asksPeer: true,
   examples: ['skein volumes trash -n shop', 'skein volumes trash --keep 14d'],
   run: async (invocation) => {
-    const { args, terminal, command } = invocation;
-    const format = outputFormat(args.text('output'), command.name);
-    if (args.positionals.length > 0)
-      throw wrongUsage('Give no argument. `skein delete pvc` deletes a volume.', command.name);
+    const { args, terminal } = invocation;
+    const format = outputFormat(args.text('output'));
+    expectNoArguments(args, 'Give no argument. `skein delete pvc` deletes a volume.');
     if (args.text('keep') !== undefined) return setPeriod(invocation);
     const context = await openTrashContext(invocation);
     const trash = await readTrash(context);
@@ -146,17 +136,16 @@ export const volumesUndeleteCommand: Command = {
     'skein volumes undelete db-data -n shop --copy 4f1c09ab27 --as db-yesterday',
   ],
   run: async (invocation) => {
-    const { args, terminal, command, session } = invocation;
+    const { args, terminal, session } = invocation;
     const [claim, ...more] = args.positionals.map(claimNameOf);
     if (claim === undefined || more.length > 0)
-      throw wrongUsage('Specify one claim: `skein volumes trash` lists them.', command.name);
+      throw wrongUsage('Specify one claim: `skein volumes trash` lists them.');
     const name = args.text('as') ?? claim;
     if (!/^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/.test(name))
       throw wrongUsage(
         `${JSON.stringify(name)} is not the name of a claim: use a-z, 0-9, "-" and ".", and give the namespace with -n.`,
-        command.name,
       );
-    const timeoutMs = secondsOf(invocation, 'timeout', DEFAULT_TIMEOUT) * 1_000;
+    const timeoutMs = secondsFlag(args, 'timeout', DEFAULT_TIMEOUT, { allowsZero: true }) * 1_000;
     const { namespace } = await session();
     const options = { namespace, claim, name, id: args.text('copy'), timeoutMs };
     const { zone, status } = await undeleteVolume(await openTrashContext(invocation), options);
@@ -166,11 +155,11 @@ export const volumesUndeleteCommand: Command = {
   },
 };
 
-async function purgeSelection({ args, command, session }: Invocation): Promise<PurgeSelection> {
+async function purgeSelection({ args, session }: Invocation): Promise<PurgeSelection> {
   const id = args.text('copy');
   const isAll = args.isSet('all') === true;
   if ([args.positionals.length > 0, id !== undefined, isAll].filter(Boolean).length !== 1)
-    throw wrongUsage('Specify either claims, or --copy ID, or --all.', command.name);
+    throw wrongUsage('Specify either claims, or --copy ID, or --all.');
   if (id !== undefined) return { type: 'copy', id };
   if (isAll) return { type: 'all', namespace: args.text('namespace') };
   const { namespace } = await session();

@@ -14,7 +14,7 @@ function argumentsOf({ args, command }: Invocation): {
 } {
   const [claim, path, ...more] = args.positionals;
   if (claim === undefined || path === undefined || more.length > 0)
-    throw wrongUsage(`Specify ${command.usage}.`, command.name);
+    throw wrongUsage(`Specify ${command.usage}.`);
   return { claim: claimNameOf(claim), path };
 }
 
@@ -53,13 +53,12 @@ export const volumesExportCommand: Command = {
   asksPeer: true,
   examples: ['skein volumes export db-data db.tar.gz -n shop'],
   run: async (invocation) => {
-    const { terminal, command } = invocation;
+    const { terminal } = invocation;
     const { claim, path: given } = argumentsOf(invocation);
     const path = resolve(terminal.directory, given);
     if (given !== '-' && (existsSync(path) || given.endsWith('/') || !isFolder(dirname(path))))
       throw wrongUsage(
         `${given} is not a new file in an existing folder: give a name such as ${claim}.tar.`,
-        command.name,
       );
     const { client, namespace } = await invocation.session();
     await exportVolume(

@@ -30,7 +30,7 @@ export function parseLocation(text: string): CopyLocation {
   if (pod !== '' && namespace !== '' && more.length === 0 && path !== '') {
     return { pod, path, ...(namespace === undefined ? {} : { namespace }) };
   }
-  throw wrongUsage(`${JSON.stringify(text)} is not [NAMESPACE/]POD:PATH.`, NAME);
+  throw wrongUsage(`${JSON.stringify(text)} is not [NAMESPACE/]POD:PATH.`);
 }
 
 interface Streams {
@@ -158,15 +158,12 @@ export const cpCommand: Command = {
   run: async (invocation) => {
     const [from, to, ...more] = invocation.args.positionals;
     if (from === undefined || to === undefined || more.length > 0) {
-      throw wrongUsage(
-        'Specify a source and a destination: FILE POD:FILE, or POD:FILE FILE.',
-        NAME,
-      );
+      throw wrongUsage('Specify a source and a destination: FILE POD:FILE, or POD:FILE FILE.');
     }
     const source = parseLocation(from);
     const target = parseLocation(to);
     if ((source.pod === undefined) === (target.pod === undefined)) {
-      throw wrongUsage('Exactly one of the two paths must be in a pod: POD:FILE.', NAME);
+      throw wrongUsage('Exactly one of the two paths must be in a pod: POD:FILE.');
     }
     if (target.pod === undefined) await download(invocation, source, target.path);
     else await upload(invocation, source.path, target);

@@ -12,6 +12,7 @@ import { targetsOf, type Resource } from '../../client/resources.ts';
 import { watchFrom, type ApiObject } from '../../client/watch.ts';
 import { portsOf } from '../../client/command-ports.ts';
 import type { Stored } from '../../../actors/index.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const NAME = 'events';
 const TYPES = ['Normal', 'Warning'];
@@ -35,7 +36,7 @@ function typesOf(texts: readonly string[]): readonly string[] {
   return wanted.map((text) => {
     const type = TYPES.find((one) => one.toLowerCase() === text.toLowerCase());
     if (type !== undefined) return type;
-    throw wrongUsage(`--types ${text} is not one of ${TYPES.join(', ')}.`, NAME);
+    throw wrongUsage(`--types ${text} is not one of ${TYPES.join(', ')}.`);
   });
 }
 
@@ -87,9 +88,9 @@ async function subjectOf({ args, session }: Invocation): Promise<Subject | undef
   const about = args.text('for');
   if (about === undefined) return undefined;
   const { resources } = await session();
-  const [target] = targetsOf(await resources(), [about], NAME);
+  const [target] = targetsOf(await resources(), [about]);
   if (target === undefined || target.name === '') {
-    throw wrongUsage(`--for ${JSON.stringify(about)} is not KIND/NAME.`, NAME);
+    throw wrongUsage(`--for ${JSON.stringify(about)} is not KIND/NAME.`);
   }
   return { kind: target.resource.kind, name: target.name };
 }
@@ -104,7 +105,7 @@ async function withPast(
   subject: Subject | undefined,
   present: readonly EventObject[],
 ): Promise<readonly EventObject[]> {
-  const since = momentOf('since', invocation.args.text('since'), NAME);
+  const since = momentOf('since', invocation.args.text('since'));
   const [asked] = since;
   if (asked === undefined) return present;
   const { client } = await invocation.session();
@@ -141,9 +142,7 @@ export const eventsCommand: Command = {
   examples: ['skein events --for deploy/hello --since 24h', 'skein events -A --types Warning -w'],
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
-    if (args.positionals.length > 0) {
-      throw wrongUsage(`Specify an object with --for: --for ${args.positionals.join('/')}.`, NAME);
-    }
+    expectNoArguments(args, `Specify an object with --for: --for ${args.positionals.join('/')}.`);
     const types = typesOf(args.texts('types'));
     const isWanted = ({ type = '' }: EventObject): boolean =>
       types.length === 0 || types.includes(type);

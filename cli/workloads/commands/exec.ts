@@ -9,14 +9,11 @@ function wordsOf({ args }: Invocation): {
   readonly words: readonly string[];
 } {
   const [target, ...before] = args.positionals;
-  if (target === undefined) throw wrongUsage('Specify a pod: POD -- COMMAND.', 'exec');
+  if (target === undefined) throw wrongUsage('Specify a pod: POD -- COMMAND.');
   if (before.length > 0) {
-    throw wrongUsage(
-      `Put -- before the command: skein exec ${target} -- ${before.join(' ')}`,
-      'exec',
-    );
+    throw wrongUsage(`Put -- before the command: skein exec ${target} -- ${before.join(' ')}`);
   }
-  if (args.rest.length === 0) throw wrongUsage('Specify a command after --.', 'exec');
+  if (args.rest.length === 0) throw wrongUsage('Specify a command after --.');
   return { target, words: args.rest };
 }
 

@@ -62,7 +62,7 @@ export const logsCommand: Command = {
     };
     const isNamed = (target === undefined) !== (options.selector === undefined);
     if (extra !== undefined || !(isNamed || isSearch(options))) {
-      throw wrongUsage('Specify one pod, one KIND/NAME, or a selector with -l.', 'logs');
+      throw wrongUsage('Specify one pod, one KIND/NAME, or a selector with -l.');
     }
     await printLogs(await invocation.session(), terminal, options);
   },

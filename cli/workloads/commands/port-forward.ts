@@ -26,7 +26,7 @@ export function parseForward(text: string): PortMapping {
   const isNumber = /^\d+$/.test(remote);
   const isGood = remote !== '' && (!isNumber || isPort(remote, 1)) && isPort(local ?? '0', 0);
   if (!isGood) {
-    throw wrongUsage(`${JSON.stringify(text)} is not [LOCAL:]PORT, such as 8080:80.`, NAME);
+    throw wrongUsage(`${JSON.stringify(text)} is not [LOCAL:]PORT, such as 8080:80.`);
   }
   if (local === undefined) return { local: isNumber ? Number(remote) : undefined, remote };
   return { local: Number(local), remote };
@@ -162,7 +162,7 @@ export const portForwardCommand: Command = {
   run: async (invocation) => {
     const [target, ...ports] = invocation.args.positionals;
     if (target === undefined || ports.length === 0) {
-      throw wrongUsage('Specify a pod and ports: POD 8080:80.', NAME);
+      throw wrongUsage('Specify a pod and ports: POD 8080:80.');
     }
     const mappings = ports.map(parseForward);
     const session = await invocation.session();

@@ -2,12 +2,12 @@
 
 import { json } from 'node:stream/consumers';
 import type { Command, Invocation } from '../../shell/command.ts';
-import { parseSeconds } from '../../shell/durations.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { seriesRows, type FoundSeries, type Span } from '../metrics/found-series.ts';
 import { unitOfQuery } from '../metrics/query-unit.ts';
 import { formatTable } from '../../output/table.ts';
 import { withQuery } from '../../client/api/collection.ts';
+import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
 
 const NAME = 'query';
 const API = '/prometheus/api/v1';
@@ -29,12 +29,8 @@ interface Said {
 
 /** The time range of --since, in equal steps that end now. */
 function spanOf({ args }: Invocation): Span | undefined {
-  const since = args.text('since');
-  if (since === undefined) return undefined;
-  const seconds = parseSeconds(since) ?? 0;
-  if (seconds <= 0) {
-    throw wrongUsage(`--since ${JSON.stringify(since)} is not a time such as 30m, 2h or 7d.`, NAME);
-  }
+  const seconds = optionalSecondsFlag(args, 'since');
+  if (seconds === undefined) return undefined;
   const step = Math.max(1, Math.round(seconds / (STEPS - 1)));
   const end = Math.floor(Date.now() / 1_000);
   return { start: end - step * (STEPS - 1), step, steps: STEPS };
@@ -84,11 +80,11 @@ export const queryCommand: Command = {
     const { args, terminal } = invocation;
     const [text = '', ...more] = args.positionals;
     if (text === '' || more.length > 0) {
-      throw wrongUsage("Specify one query, in quotes: skein query 'up == 0'.", NAME);
+      throw wrongUsage("Specify one query, in quotes: skein query 'up == 0'.");
     }
     const format = args.text('output');
     if (format !== undefined && !FORMATS.includes(format)) {
-      throw wrongUsage(`--output ${JSON.stringify(format)} is not json or wide.`, NAME);
+      throw wrongUsage(`--output ${JSON.stringify(format)} is not json or wide.`);
     }
     const span = spanOf(invocation);
     const { data, warnings = [], infos = [] } = await ask(invocation, text, span);

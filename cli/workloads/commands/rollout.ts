@@ -7,7 +7,6 @@ import { targetsOf } from '../../client/resources.ts';
 import { revisionsOf } from '../rollout/revision-history.ts';
 import { presentRevision } from '../rollout/revision.ts';
 import type { ApiObject } from '../../client/watch.ts';
-import { parseSeconds } from '../../shell/durations.ts';
 import {
   ROLLOUT_TIMEOUT_SECONDS,
   type RolledWorkload,
@@ -15,13 +14,14 @@ import {
   restartWorkload,
   rolledWorkload,
 } from '../rollout/workload-rollout.ts';
+import { secondsFlag } from '../../shell/argument-checks.ts';
 
-async function workloadOf({ args, command, session }: Invocation): Promise<RolledWorkload> {
+async function workloadOf({ args, session }: Invocation): Promise<RolledWorkload> {
   const opened = await session();
-  const targets = targetsOf(await opened.resources(), args.positionals, command.name);
+  const targets = targetsOf(await opened.resources(), args.positionals);
   const [target] = targets;
   if (target === undefined || target.name === '' || targets.length > 1) {
-    throw wrongUsage('Specify one workload: deploy/NAME, ds/NAME or sts/NAME.', command.name);
+    throw wrongUsage('Specify one workload: deploy/NAME, ds/NAME or sts/NAME.');
   }
   return rolledWorkload(opened, target);
 }
@@ -43,9 +43,9 @@ const statusCommand: Command = {
     const { args, terminal } = invocation;
     const workload = await workloadOf(invocation);
     const { label } = workload;
-    const seconds = parseSeconds(args.text('timeout') ?? `${ROLLOUT_TIMEOUT_SECONDS}s`);
-    if (seconds === undefined)
-      throw wrongUsage('--timeout must be a time such as 2m.', 'rollout status');
+    const seconds = secondsFlag(args, 'timeout', `${ROLLOUT_TIMEOUT_SECONDS}s`, {
+      allowsZero: true,
+    });
     const isComplete = await awaitRollout(workload, terminal, {
       timeoutMs: seconds * 1_000,
       watches: args.isSet('watch') !== false,

@@ -12,13 +12,13 @@ import {
   type Fields,
 } from '../../objects/create/maker-flags.ts';
 import { writeFlags, writeOptionsOf } from '../../objects/write-flags.ts';
-import { parseSeconds } from '../../shell/durations.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
 import { structureOf } from '../../shell/structure-text.ts';
 import type { ApiObject } from '../../client/watch.ts';
 import type { Arguments } from '../../shell/flags.ts';
 import { makeBuilt } from '../../objects/create/create-objects.ts';
 import { runAttached } from '../attached-run.ts';
+import { secondsFlag } from '../../shell/argument-checks.ts';
 
 const NAME = 'run';
 const RESTARTS = ['Always', 'OnFailure', 'Never'];
@@ -26,13 +26,13 @@ const RESTARTS = ['Always', 'OnFailure', 'Never'];
 function restartOf(args: Arguments): string {
   const restart = args.text('restart') ?? 'Always';
   if (RESTARTS.includes(restart)) return restart;
-  throw wrongUsage(`--restart ${restart} is not one of ${RESTARTS.join(', ')}.`, NAME);
+  throw wrongUsage(`--restart ${restart} is not one of ${RESTARTS.join(', ')}.`);
 }
 
 function containerOf(args: Arguments, name: string): Fields {
   const port = args.text('port');
   const env = args.texts('env').map((text) => {
-    const [key, value] = pairOf(text, 'env', NAME);
+    const [key, value] = pairOf(text, 'env');
     return { name: key, value };
   });
   const wantsInput = args.isSet('stdin') === true;
@@ -46,7 +46,7 @@ function containerOf(args: Arguments, name: string): Fields {
       command: isCommand ? argv : undefined,
       args: isCommand ? undefined : argv,
       env: env.length === 0 ? undefined : env,
-      ports: port === undefined ? undefined : [{ containerPort: portOf(port, 'port', NAME) }],
+      ports: port === undefined ? undefined : [{ containerPort: portOf(port, 'port') }],
       stdin: wantsInput ? true : undefined,
       stdinOnce: wantsInput ? true : undefined,
       tty: args.isSet('tty') === true ? true : undefined,
@@ -74,12 +74,12 @@ function podOf(args: Arguments, name: string): ApiObject {
   };
   const overrides = args.text('overrides');
   if (overrides === undefined) return pod;
-  return mergePatch(pod, structureOf(overrides, '--overrides', NAME)) as ApiObject;
+  return mergePatch(pod, structureOf(overrides, '--overrides')) as ApiObject;
 }
 
 /** The Service that --expose creates. */
 function serviceOf(args: Arguments, { metadata }: ApiObject): ApiObject {
-  const port = portOf(neededText({ args, command: NAME }, 'port'), 'port', NAME);
+  const port = portOf(neededText({ args, command: NAME }, 'port'), 'port');
   const { name, namespace } = metadata!;
   return {
     apiVersion: 'v1',
@@ -90,13 +90,6 @@ function serviceOf(args: Arguments, { metadata }: ApiObject): ApiObject {
       selector: metadata?.labels,
     },
   };
-}
-
-function startMsOf(args: Arguments): number {
-  const text = args.text('pod-running-timeout') ?? '1m';
-  const seconds = parseSeconds(text);
-  if (seconds !== undefined) return seconds * 1_000;
-  throw wrongUsage(`--pod-running-timeout ${JSON.stringify(text)} is not a time such as 2m.`, NAME);
 }
 
 export const runCommand: Command = {
@@ -136,22 +129,22 @@ export const runCommand: Command = {
   run: async (invocation) => {
     const { args } = invocation;
     const [name, ...more] = args.positionals;
-    if (name === undefined) throw wrongUsage('Specify a NAME for the pod.', NAME);
+    if (name === undefined) throw wrongUsage('Specify a NAME for the pod.');
     if (more.length > 0) {
-      throw wrongUsage(`Put -- before its arguments: -- ${more.join(' ')}`, NAME);
+      throw wrongUsage(`Put -- before its arguments: -- ${more.join(' ')}`);
     }
     const stays = args.isSet('stdin') === true || args.isSet('attach') === true;
     if (args.isSet('tty') === true && args.isSet('stdin') !== true) {
-      throw wrongUsage('A terminal (-t) needs standard input: -it.', NAME);
+      throw wrongUsage('A terminal (-t) needs standard input: -it.');
     }
     if (args.isSet('rm') === true && !stays) {
-      throw wrongUsage('--rm deletes the pod when you detach, so it needs -i or --attach.', NAME);
+      throw wrongUsage('--rm deletes the pod when you detach, so it needs -i or --attach.');
     }
     const pod = podOf(args, name);
     const isExposed = args.isSet('expose') === true;
     const built = isExposed ? [serviceOf(args, pod), pod] : [pod];
     const writeOptions = writeOptionsOf(invocation);
-    const startMs = startMsOf(args);
+    const startMs = secondsFlag(args, 'pod-running-timeout', '1m', { allowsZero: true }) * 1_000;
     if (!stays || writeOptions.dryRun !== 'none') {
       await makeBuilt(invocation.session, built, writeOptions);
       return EXIT.done;

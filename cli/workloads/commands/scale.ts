@@ -2,8 +2,8 @@
 
 import { namespaceFlag, type Command } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
-import { fullName, pathOf, targetsOf } from '../../client/resources.ts';
-import type { ApiObject } from '../../client/watch.ts';
+import { fullName, targetsOf } from '../../client/resources.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 const REPLICAS_LIMIT = 2 ** 31 - 1;
 
@@ -21,27 +21,22 @@ export const scaleCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const replicas = args.count('replicas');
     if (replicas === undefined || replicas > REPLICAS_LIMIT) {
-      throw wrongUsage('Specify the number of replicas with --replicas N.', 'scale');
+      throw wrongUsage('Specify the number of replicas with --replicas N.');
     }
     const current = args.count('current-replicas');
     const { client, resources, namespace } = await session();
-    const targets = targetsOf(await resources(), args.positionals, 'scale');
+    const targets = targetsOf(await resources(), args.positionals);
     for (const { resource, name } of targets) {
-      if (name === '') throw wrongUsage(`Specify ${resource.plural} by name.`, 'scale');
-      const path = pathOf(resource, namespace, name, 'scale');
-      const before = await client.json<ApiObject>({ path });
+      if (name === '') throw wrongUsage(`Specify ${resource.plural} by name.`);
+      const objects = collectionOf(client, resource, namespace);
+      const before = await objects.get(name, { subresource: 'scale' });
       const has = Number(before.spec?.['replicas'] ?? 0);
       if (current !== undefined && has !== current) {
         throw refused(`${fullName(resource, name)} has ${has} replicas, not ${current}.`);
       }
       const version = before.metadata?.resourceVersion;
       const metadata = current === undefined ? {} : { metadata: { resourceVersion: version } };
-      await client.json({
-        method: 'PATCH',
-        path,
-        body: { ...metadata, spec: { replicas } },
-        contentType: 'application/merge-patch+json',
-      });
+      await objects.patch(name, { ...metadata, spec: { replicas } }, { subresource: 'scale' });
       terminal.out(`${fullName(resource, name)} scaled\n`);
     }
   },

@@ -55,7 +55,7 @@ function ordered(takers: readonly UsageRow[], { args }: Invocation): readonly Us
   const given = args.text('sort-by');
   const by = SORTS.find((one) => one === given);
   if (by !== undefined) return takers.toSorted((a, b) => b.usage[by] - a.usage[by]);
-  if (given !== undefined) throw wrongUsage(`--sort-by ${given} is not cpu or memory.`, NAME);
+  if (given !== undefined) throw wrongUsage(`--sort-by ${given} is not cpu or memory.`);
   const name = ({ names }: UsageRow): string => names.join('/');
   return takers.toSorted((a, b) => (name(a) < name(b) ? -1 : 1));
 }
@@ -106,7 +106,7 @@ async function podRows(invocation: Invocation, name: string | undefined): Promis
   const { namespace, isMerged } = await session();
   const isEverywhere = args.isSet('all-namespaces') === true;
   if (isEverywhere && name !== undefined) {
-    throw wrongUsage('A name cannot be combined with -A: omit one of them.', NAME);
+    throw wrongUsage('A name cannot be combined with -A: omit one of them.');
   }
   const withContainers = args.isSet('containers') === true;
   const metrics = await readMetrics(invocation, POD_METRICS, isEverywhere ? '' : namespace, name);
@@ -174,11 +174,10 @@ export const topCommand: Command = {
       const given = args.positionals.join(' ');
       throw wrongUsage(
         `Specify nodes or pods, and at most one NAME, not ${JSON.stringify(given)}.`,
-        NAME,
       );
     }
     if (name !== undefined && args.text('selector') !== undefined) {
-      throw wrongUsage('Select by NAME or with -l, not both.', NAME);
+      throw wrongUsage('Select by NAME or with -l, not both.');
     }
     const [header, ...rows] = await rowsOf(invocation, name);
     if (rows.length === 0) {

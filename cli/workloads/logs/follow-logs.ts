@@ -2,7 +2,6 @@
 
 import { isForbidden, wrongUsage } from '../../shell/failure.ts';
 import { podSelectorOf } from '../../objects/pod-choice.ts';
-import { pathOf } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
 import type { ApiObject } from '../../client/watch.ts';
 import { followPods, type Following } from './followed-pods.ts';
@@ -11,6 +10,7 @@ import { placeText } from './printed-line.ts';
 import { isTerminal, shownLine } from '../../output/shown-text.ts';
 import { type LogOptions, isGiven, logStart } from './requested-logs.ts';
 import type { Terminal } from '../../shell/terminal.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 const PAST_ONLY = ['regexp', 'until', 'around', 'output'] as const;
 
@@ -34,11 +34,10 @@ async function chosen(
         isWanted: (pod) => isThere(pod) && pod.metadata?.name === name,
       };
     }
-    const path = pathOf(resource, session.namespace, name);
-    const object = await session.client.json<ApiObject>({ path });
+    const object = await collectionOf(session.client, resource, session.namespace).get(name);
     const own = podSelectorOf({ kind: resource.kind, ...object });
     if (own === undefined) {
-      throw wrongUsage(`${target} has no pod selector.`, 'logs');
+      throw wrongUsage(`${target} has no pod selector.`);
     }
     selectors.push(own);
   }
@@ -66,10 +65,7 @@ export async function followLogs(
   const begin = logStart(options);
   const past = PAST_ONLY.find((flag) => isGiven(options[flag]));
   if (past !== undefined) {
-    throw wrongUsage(
-      `--${past} applies only to past lines and cannot be combined with -f.`,
-      'logs',
-    );
+    throw wrongUsage(`--${past} applies only to past lines and cannot be combined with -f.`);
   }
   const isAll = options.isOfAllNamespaces === true;
   const hasTime = options.timestamps === true;

@@ -65,7 +65,7 @@ export async function printFound(
 ): Promise<number> {
   const format = options.output;
   if (format !== undefined && format !== 'json') {
-    throw wrongUsage(`--output ${JSON.stringify(format)} is not json.`, 'logs');
+    throw wrongUsage(`--output ${JSON.stringify(format)} is not json.`);
   }
   const query = asked ?? (await logQuery(session, options));
   const { lines, notes } = await searchLogs(session.client, query, options.tailLines);
@@ -103,7 +103,7 @@ async function printLogOrReplica(
       ['namespace', namespace],
       ['pod', name],
       ...(container === undefined ? [] : [['container', container] as const]),
-      ...momentOf('since', options.since, 'logs'),
+      ...momentOf('since', options.since),
     ]).catch(() => 0);
     if (found === 0) throw error;
   }

@@ -4,10 +4,9 @@ import { findNamed } from '../../objects/bare-names.ts';
 import { parseSeconds } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { podSelectorOf } from '../../objects/pod-choice.ts';
-import { pathOf } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
-import type { ApiObject } from '../../client/watch.ts';
 import type { LogQuery } from './log-search.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 /**
  * The log archive records which pods belonged to workloads of these kinds. For other kinds, the selector finds the
@@ -60,7 +59,7 @@ export function logStart({
   if (since === undefined) return { tailLines };
   const sinceSeconds = parseSeconds(since);
   if (sinceSeconds !== undefined && sinceSeconds > 0) return { tailLines, sinceSeconds };
-  throw wrongUsage(`--since ${JSON.stringify(since)} is not a time such as 30s, 5m or 2h.`, 'logs');
+  throw wrongUsage(`--since ${JSON.stringify(since)} is not a time such as 30s, 5m or 2h.`);
 }
 
 const isWorkload = (target: string | undefined): boolean =>
@@ -86,18 +85,13 @@ export async function isWorkloadSince(
 }
 
 /** Converts a time flag, if given, to the API's query parameter. Throws a usage error. */
-export function momentOf(
-  flag: 'since' | 'until',
-  text: string | undefined,
-  command: string,
-): LogQuery {
+export function momentOf(flag: 'since' | 'until', text: string | undefined): LogQuery {
   if (text === undefined) return [];
   const isTime = /^\d{4}-/.test(text) && !Number.isNaN(Date.parse(text));
   if (isTime || parseSeconds(text) !== undefined) return [[flag, text]];
   throw wrongUsage(
     `--${flag} ${JSON.stringify(text)} is neither a duration such as 30s, 5m or 2h nor a timestamp such as ` +
       '2026-01-31T14:00:00Z.',
-    command,
   );
 }
 
@@ -109,7 +103,7 @@ async function chosenPods(target: string, session: Session): Promise<LogQuery> {
     : await findNamed(session, target, session.namespace).catch(() => []);
   const [kind = '', name] = named?.target.split('/', 2) ?? ['pods', target];
   if (name === undefined || name === '') {
-    throw wrongUsage(`${JSON.stringify(target)} is neither a pod nor KIND/NAME.`, 'logs');
+    throw wrongUsage(`${JSON.stringify(target)} is neither a pod nor KIND/NAME.`);
   }
   const resource = (await session.resources()).named(kind);
   if (resource.plural === 'pods' && resource.group === '') return [['pod', name]];
@@ -119,11 +113,10 @@ async function chosenPods(target: string, session: Session): Promise<LogQuery> {
       ['name', name],
     ];
   }
-  const path = pathOf(resource, session.namespace, name);
-  const object = await session.client.json<ApiObject>({ path });
+  const object = await collectionOf(session.client, resource, session.namespace).get(name);
   const selector = podSelectorOf({ kind: resource.kind, ...object });
   if (selector !== undefined) return [['selector', selector]];
-  throw wrongUsage(`${target} has no pod selector.`, 'logs');
+  throw wrongUsage(`${target} has no pod selector.`);
 }
 
 export async function logQuery(session: Session, options: LogOptions): Promise<LogQuery> {
@@ -145,7 +138,7 @@ export async function logQuery(session: Session, options: LogOptions): Promise<L
     ...parameter('not', options.not),
     ...parameter('regexp', options.regexp),
     ...parameter('context', options.around),
-    ...momentOf('since', options.since, 'logs'),
-    ...momentOf('until', options.until, 'logs'),
+    ...momentOf('since', options.since),
+    ...momentOf('until', options.until),
   ];
 }

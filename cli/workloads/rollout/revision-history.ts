@@ -2,11 +2,11 @@
 
 import type { Client } from '../../client/client.ts';
 import { podSelectorOf } from '../../objects/pod-choice.ts';
-import { pathOf, type Resources } from '../../client/resources.ts';
-import type { ApiList, ApiObject } from '../../client/watch.ts';
+import { type Resources } from '../../client/resources.ts';
+import type { ApiObject } from '../../client/watch.ts';
 import { readRevisions, type Revision } from './revision.ts';
 import type { RolledKind } from './rollout-progress.ts';
-import { withQuery } from '../../client/api/collection.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 /** The revisions of a workload, the oldest first. */
 export async function revisionsOf(
@@ -18,7 +18,6 @@ export async function revisionsOf(
   const plural = kind === 'Deployment' ? 'replicasets' : 'controllerrevisions';
   const { namespace = '', uid } = workload.metadata ?? {};
   const labelSelector = podSelectorOf(workload);
-  const path = withQuery(pathOf(resources.named(plural), namespace), { labelSelector });
-  const { items } = await client.json<ApiList>({ path });
-  return readRevisions(items, uid);
+  const owned = collectionOf(client, resources.named(plural), namespace);
+  return readRevisions(await owned.list({ query: { labelSelector } }), uid);
 }

@@ -1,9 +1,10 @@
 // `skein evacuate ZONE`: moves all replicas of a zone to the other zones, after showing the plan.
 
 import type { Command } from '../../shell/command.ts';
-import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { EXIT } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { pinnedText, planText, volumesText } from '../evacuation-text.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 const NAME = 'evacuate';
 export const evacuateCommand: Command = {
@@ -17,9 +18,8 @@ export const evacuateCommand: Command = {
   asksPeer: true,
   examples: ['skein evacuate paris --plan', 'skein evacuate paris', 'skein zones open paris'],
   run: async ({ args, terminal, session }) => {
-    const format = outputFormat(args.text('output'), NAME);
-    const [zone, ...more] = args.positionals;
-    if (zone === undefined || more.length > 0) throw wrongUsage('Specify one zone.', NAME);
+    const format = outputFormat(args.text('output'));
+    const zone = onlyArgument(args, 'Specify one zone.');
     const isPlan = args.isSet('plan') === true;
     const { client } = await session();
     const { evacuations } = client.api;

@@ -7,6 +7,7 @@ import { acceptEmptyText, moveText, standbyText } from '../move-text.ts';
 import { awaitWorkloads, followMove, requestMove } from '../moves.ts';
 import { confirmUnless } from '../../shell/confirmation.ts';
 import type { MoveOfAnyRelease as Move } from '../../client/api/zone-resources.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 const NAME = 'move';
 async function confirmFailover(
@@ -34,7 +35,7 @@ async function confirmFailover(
         ? `Nothing fences the writers in ${primary}: make sure that their machines are off.\n`
         : `${to} takes over once the writers in ${primary} are fenced.\n`),
   );
-  await confirmUnless(args.isSet('yes') === true, terminal, `Fail over to ${to}? Type yes: `, NAME);
+  await confirmUnless(args.isSet('yes') === true, terminal, `Fail over to ${to}? Type yes: `);
 }
 
 export const moveCommand: Command = {
@@ -62,13 +63,11 @@ export const moveCommand: Command = {
   ],
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
-    const format = outputFormat(args.text('output'), NAME);
-    const [namespace, ...more] = args.positionals;
-    if (namespace === undefined || more.length > 0)
-      throw wrongUsage('Specify one namespace.', NAME);
+    const format = outputFormat(args.text('output'));
+    const namespace = onlyArgument(args, 'Specify one namespace.');
     const to = args.text('to');
     const failover = args.isSet('failover') === true;
-    if (failover && to === undefined) throw wrongUsage('--failover needs --to ZONE.', NAME);
+    if (failover && to === undefined) throw wrongUsage('--failover needs --to ZONE.');
     const { client } = await session();
     const context = { client, terminal };
     const print = (move: Move, text: string): void =>
@@ -76,7 +75,7 @@ export const moveCommand: Command = {
     const before = await client.api.moves.get(namespace);
     const acceptEmpty = args.texts('accept-empty');
     if (acceptEmpty.length > 0) {
-      if (to !== undefined) throw wrongUsage('Give --accept-empty or --to, not both.', NAME);
+      if (to !== undefined) throw wrongUsage('Give --accept-empty or --to, not both.');
       const accepted = await requestMove(client, namespace, {
         to: before.status.primary,
         acceptEmpty: [...acceptEmpty],

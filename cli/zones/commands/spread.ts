@@ -3,8 +3,8 @@
 import { PLACEMENT_FIELDS } from '../../../actors/index.ts';
 import { leaveDataFlag } from '../../images/image-handover.ts';
 import type { Command } from '../../shell/command.ts';
-import { wrongUsage } from '../../shell/failure.ts';
 import { printSpread, spreadNamespace } from '../spreading.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 const NAME = 'spread';
 /** The fields of Placement that have a flag of their own. */
@@ -35,10 +35,7 @@ export const spreadCommand: Command = {
   asksPeer: true,
   examples: ['skein spread shop', 'skein spread shop --over office,paris --prefer even'],
   run: async ({ args, terminal, session }) => {
-    const [namespace, ...more] = args.positionals;
-    if (namespace === undefined || more.length > 0) {
-      throw wrongUsage('Specify one namespace.', NAME);
-    }
+    const namespace = onlyArgument(args, 'Specify one namespace.');
     const { client } = await session();
     const outcome = await spreadNamespace(
       { client, terminal },

@@ -1,7 +1,8 @@
 // `skein zones accept`: deletes mirrored objects that no longer exist in the namespace's home zone.
 
 import type { Command } from '../../shell/command.ts';
-import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { EXIT } from '../../shell/failure.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 export const zonesAcceptCommand: Command = {
   name: 'zones accept',
@@ -11,13 +12,10 @@ export const zonesAcceptCommand: Command = {
   asksPeer: true,
   examples: ['skein zones accept shop'],
   run: async ({ args, terminal, session }) => {
-    const [name, ...more] = args.positionals;
-    if (name === undefined || more.length > 0) {
-      throw wrongUsage(
-        'Specify one namespace, and run the command against a zone that mirrors it.',
-        'zones accept',
-      );
-    }
+    const name = onlyArgument(
+      args,
+      'Specify one namespace, and run the command against a zone that mirrors it.',
+    );
     const { client } = await session();
     await client.api.acceptances.create({ metadata: { name } });
     terminal.out(

@@ -53,9 +53,9 @@ export const zonesAllowCommand: Command = {
     const isAdmin = args.isSet('admin') === true;
     const isRevoked = args.isSet('revoke') === true;
     if (args.positionals.length === 0) {
-      throw wrongUsage('Specify the zones whose administrators get access to this zone.', NAME);
+      throw wrongUsage('Specify the zones whose administrators get access to this zone.');
     }
-    if (isAdmin && isRevoked) throw wrongUsage('Give --admin or --revoke, not both.', NAME);
+    if (isAdmin && isRevoked) throw wrongUsage('Give --admin or --revoke, not both.');
     const { client } = await session();
     const zones = await knownZones(client);
     const others = zones.flatMap(({ metadata, spec }) => (spec?.serverName ? metadata.name : []));

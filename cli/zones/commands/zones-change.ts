@@ -3,6 +3,7 @@
 import { handOverImages, leaveDataFlag } from '../../images/image-handover.ts';
 import type { Command } from '../../shell/command.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 export const zonesRemoveCommand: Command = {
   name: 'zones remove',
@@ -13,10 +14,7 @@ export const zonesRemoveCommand: Command = {
   examples: ['skein zones remove paris'],
   run: async (invocation) => {
     const { args, terminal } = invocation;
-    const [zone, ...more] = args.positionals;
-    if (zone === undefined || more.length > 0) {
-      throw wrongUsage('Specify one zone: `skein zones` lists them.', 'zones remove');
-    }
+    const zone = onlyArgument(args, 'Specify one zone: `skein zones` lists them.');
     const { client } = await invocation.session();
     await handOverImages({ client, terminal }, { zone }, args.isSet('leave-data') === true);
     const { zones } = (await client.api.zoneChanges.create({ spec: { remove: zone } })).status;
@@ -41,7 +39,7 @@ export const zonesRecoverCommand: Command = {
       const sentence =
         'This makes this zone the only voting zone. Zones that were only partitioned will diverge from it. ' +
         'If most voting zones are permanently lost, confirm with --yes.';
-      throw wrongUsage(sentence, 'zones recover');
+      throw wrongUsage(sentence);
     }
     const { client } = await invocation.session();
     const { voters, zones } = (await client.api.zoneChanges.create({ spec: { recover: true } }))

@@ -12,6 +12,7 @@ import { wrongUsage } from '../../shell/failure.ts';
 import type { Arguments } from '../../shell/flags.ts';
 import { priceOf } from '../../shell/joining-flags.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const NAME = 'zones grow';
 const DEFAULT_WAIT_SECONDS = 600;
@@ -44,11 +45,11 @@ function changed(before: Partial<Growth>, args: Arguments): Growth {
       text === undefined
         ? 'is missing'
         : `${JSON.stringify(text)} is out of range, or has an unknown unit`;
-    throw wrongUsage(`--${flag} ${problem}. For example: ${zonesGrowCommand.examples![0]}`, NAME);
+    throw wrongUsage(`--${flag} ${problem}. For example: ${zonesGrowCommand.examples![0]}`);
   };
   return {
     machines: amount('machines', machines, Number),
-    price: amount('price', kept.price, () => Number(priceOf(args, NAME))),
+    price: amount('price', kept.price, () => Number(priceOf(args))),
     cpuMillis: amount('cpu', kept.cpuMillis, (text) => within(quantityMillis(text), 10, 4_096_000)),
     memoryBytes: amount('memory', kept.memoryBytes, (text) =>
       within(quantityUnits(text), 2 ** 24, 2 ** 46),
@@ -81,7 +82,7 @@ export const zonesGrowCommand: Command = {
     'skein zones grow --machines 0',
   ],
   run: async ({ args, terminal, session }) => {
-    if (args.positionals.length > 0) throw wrongUsage('Name the zone with --zone.', NAME);
+    expectNoArguments(args, 'Name the zone with --zone.');
     const { client } = await session();
     const before = await client.api.growthSettings.get(ZONE_SETTINGS);
     if (Object.keys(zonesGrowCommand.flags).every((flag) => args.text(flag) === undefined))

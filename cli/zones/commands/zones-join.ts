@@ -3,6 +3,7 @@
 import type { Command } from '../../shell/command.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
 import { readToken } from '../../shell/joining-flags.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 export const zonesJoinCommand: Command = {
   name: 'zones join',
@@ -22,15 +23,12 @@ export const zonesJoinCommand: Command = {
   asksPeer: true,
   examples: ['skein zones join paris.example.com --token-file token'],
   run: async ({ args, terminal, session }) => {
-    const [address, ...more] = args.positionals;
-    if (address === undefined || more.length > 0) {
-      throw wrongUsage('Specify the address of one peer of the other zone.', 'zones join');
-    }
+    const address = onlyArgument(args, 'Specify the address of one peer of the other zone.');
     const token = await readToken(args, terminal);
     if (token === undefined) {
       const sentence =
         'Specify a token: `skein token create --new-zone NAME` in the other zone prints one.';
-      throw wrongUsage(sentence, 'zones join');
+      throw wrongUsage(sentence);
     }
     const name = args.text('as');
     const { client } = await session();

@@ -33,7 +33,7 @@ export const zonesLateCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const output = args.text('output');
     if (args.positionals.length > 0 || (output !== undefined && output !== 'yaml')) {
-      throw wrongUsage('This command takes no arguments, and supports only -o yaml.', 'zones late');
+      throw wrongUsage('This command takes no arguments, and supports only -o yaml.');
     }
     const { client } = await session();
     const items = await client.api.lateEdits.list();

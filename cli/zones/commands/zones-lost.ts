@@ -1,8 +1,9 @@
 // `skein zones lost`: gives up a zone, and restores service and protection in the others.
 
 import type { Command } from '../../shell/command.ts';
-import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { EXIT } from '../../shell/failure.ts';
 import { giveUpZone } from '../zone-loss.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 const NAME = 'zones lost';
 export const zonesLostCommand: Command = {
@@ -14,9 +15,7 @@ export const zonesLostCommand: Command = {
   asksPeer: true,
   examples: ['skein zones lost paris'],
   run: async ({ args, terminal, session }) => {
-    const [zone, ...more] = args.positionals;
-    if (zone === undefined || more.length > 0)
-      throw wrongUsage('Specify one zone: `skein zones` lists them.', NAME);
+    const zone = onlyArgument(args, 'Specify one zone: `skein zones` lists them.');
     const { client } = await session();
     const isServed = await giveUpZone(
       { client, terminal },

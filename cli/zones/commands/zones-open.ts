@@ -1,7 +1,8 @@
 // `skein zones open ZONE`: lets replicas return to a zone that was evacuated.
 
 import type { Command } from '../../shell/command.ts';
-import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { EXIT } from '../../shell/failure.ts';
+import { onlyArgument } from '../../shell/argument-checks.ts';
 
 export const zonesOpenCommand: Command = {
   name: 'zones open',
@@ -11,8 +12,7 @@ export const zonesOpenCommand: Command = {
   asksPeer: true,
   examples: ['skein zones open paris'],
   run: async ({ args, terminal, session }) => {
-    const [zone, ...more] = args.positionals;
-    if (zone === undefined || more.length > 0) throw wrongUsage('Specify one zone.', 'zones open');
+    const zone = onlyArgument(args, 'Specify one zone.');
     const { client } = await session();
     await client.api.evacuations.delete(zone);
     terminal.out(

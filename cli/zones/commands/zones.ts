@@ -2,10 +2,11 @@
 
 import type { Command } from '../../shell/command.ts';
 import { ageText } from '../../output/outline.ts';
-import { EXIT, wrongUsage } from '../../shell/failure.ts';
+import { EXIT } from '../../shell/failure.ts';
 import { outputFormat, formatSkeinObjects } from '../../output/object-output.ts';
 import { cellText, formatTable } from '../../output/table.ts';
 import type { ZoneObject } from '../../../actors/index.ts';
+import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const HEADER = 'ZONE STATE PEERS FREE-CPU PRICE VOTE HOME-OF ROUND-TRIP'.split(' ');
 
@@ -68,13 +69,11 @@ export const zonesCommand: Command = {
   flags: { output: { short: 'o', value: 'FORMAT', help: 'json, yaml or name' } },
   asksPeer: true,
   run: async ({ args, terminal, session }) => {
-    if (args.positionals.length > 0) {
-      throw wrongUsage(
-        '`skein zones` takes no arguments; `skein get zone NAME` shows one zone.',
-        'zones',
-      );
-    }
-    const format = outputFormat(args.text('output'), 'zones');
+    expectNoArguments(
+      args,
+      '`skein zones` takes no arguments; `skein get zone NAME` shows one zone.',
+    );
+    const format = outputFormat(args.text('output'));
     const { client } = await session();
     const items = await client.api.zones.list();
     if (format !== 'table' && format !== 'wide') {
