@@ -320,7 +320,9 @@ describe('the architecture', () => {
   });
 
   it('names only test files that exist in the table of suites', () => {
-    const named = PARTS.flatMap(({ patterns }) => patterns).filter((one) => !one.includes('*'));
+    const named = PARTS.flatMap(({ patterns }) => patterns.flat()).filter(
+      (one) => !one.includes('*'),
+    );
     assert.deepEqual(
       named.filter((name) => !existsSync(`tests/${name}.test.ts`)),
       [],

@@ -9,11 +9,17 @@ export interface Part {
   readonly runsBesidePrevious?: true;
   /** How many mocha processes run at once. */
   readonly jobs: number;
-  /** Paths below tests/ without `.test.ts`, the slowest first. `*` matches any characters, slashes too. */
-  readonly patterns: readonly string[];
+  /**
+   * Paths below tests/ without `.test.ts`, the slowest first. `*` matches any characters, slashes too. The files of one
+   * entry share a process, because loading the source takes seconds.
+   */
+  readonly patterns: readonly (string | readonly string[])[];
 }
 
-/** A file belongs to the first pattern that matches it. The last pattern matches every file. */
+/**
+ * A file belongs to the most specific pattern that matches it: `*.long`, or else the one with the longest fixed text. The
+ * pattern `*` matches every file.
+ */
 export const PARTS: readonly Part[] = [
   {
     suite: 'long',
@@ -99,24 +105,13 @@ export const PARTS: readonly Part[] = [
   },
   { suite: 'long', name: 'kubernetes', jobs: 1, patterns: ['conformance/kubernetes-suite/*'] },
   {
-    // Whole peers as programs, with the process driver.
+    // One real cluster, the rules of access at real peers, and the guards that only whole simulated peers can show.
     suite: 'default',
     name: 'peers',
-    jobs: 2,
+    jobs: 1,
     patterns: [
-      'e2e/flight',
-      'e2e/demo',
-      'e2e/safe-mode',
-      'e2e/api-limits',
-      'e2e/witness',
-      'e2e/refusals',
-      'e2e/access',
-      'e2e/logs',
-      'e2e/volumes',
-      'e2e/no-controllers',
-      'e2e/unread-peer',
-      'e2e/query-limits',
-      'e2e/malformed-key',
+      ['e2e/flight', 'e2e/access'],
+      ['simulation/restarts', 'simulation/authority-rotation', 'simulation/geo-volumes'],
     ],
   },
   {
@@ -125,58 +120,105 @@ export const PARTS: readonly Part[] = [
     jobs: 4,
     patterns: [
       'clients/*',
+      // These only compute, and so fill the time in which the other batches wait.
+      ['simulation/failed-seeds', 'simulation/short-storms'],
+      'simulation/*',
       'e2e/upgrade',
       // These change the host's addresses, at which Chromium aborts its requests: keep them far ahead of browser tests.
       'actors/node/containers/cri-container-driver',
-      'actors/node/containers/cri-faults',
-      'actors/node/containers/cri-image-volumes',
-      'actors/node/containers/cri-limits',
-      'actors/node/containers/cri-pods',
-      'actors/node/containers/cri-volumes',
-      'actors/node/images/engines',
-      'actors/peer/containers/drivers',
-      'containerd/*',
+      [
+        'actors/node/containers/cri-faults',
+        'actors/node/containers/cri-image-volumes',
+        'actors/node/containers/cri-limits',
+        'actors/node/containers/cri-pods',
+      ],
+      [
+        'actors/node/containers/cri-volumes',
+        'actors/node/images/engines',
+        'actors/peer/containers/drivers',
+        'containerd/*',
+      ],
       'actors/node/containers/systemd-groups',
-      'actors/node/storage/drbd/drbd-devices',
-      'actors/node/storage/btrfs/btrfs-store',
-      'actors/node/storage/moves/rsync-copier',
+      [
+        'actors/node/storage/drbd/drbd-devices',
+        'actors/node/storage/btrfs/btrfs-store',
+        'actors/node/storage/moves/rsync-copier',
+      ],
       'e2e/*',
-      'actors/node/storage/csi/driver-volumes',
-      'actors/node/storage/csi/shared-directories',
-      'actors/node/containers/process-confinement',
-      'actors/node/containers/process-pods',
-      'actors/node/containers/volumes/claim-ownership',
-      'actors/node/containers/volumes/mounted-volumes',
-      'actors/node/containers/volumes/node-volume-disk',
-      'actors/node/storage/drbd/drbd-programs',
-      'actors/node/routing/dns/names-without-peer',
-      'actors/node/routing/dns/node-dns-sockets',
-      'actors/node/ingress/haproxy',
-      'actors/node/ingress/haproxy-annotations',
-      'actors/node/ingress/haproxy-auth',
-      'actors/node/ingress/haproxy-gateways',
-      'actors/node/ingress/haproxy-limits',
-      'actors/node/ingress/haproxy-metrics',
-      'actors/node/ingress/haproxy-reloads',
-      'actors/node/routing/ip-service-range',
-      'actors/node/routing/networks/lan-address-announcer',
-      'actors/node/routing/nftables/closed-firewall',
-      'actors/node/routing/nftables/nft-process',
-      'actors/node/routing/nftables/two-peers',
-      'actors/node/routing/nftables/wrong-rules',
-      'actors/node/routing/pod-network/path-mtu',
-      'actors/node/routing/policies/policy-traffic',
-      'actors/node/routing/services/service-traffic',
-      'cli/completion',
-      'cli/dashboard/applications-page',
-      'cli/dashboard/logs-page',
-      'cli/dashboard/map-page',
-      'cli/dashboard/now',
-      'cli/dashboard/workload-pages',
-      'conformance/etcd/*',
+      // These need no root, but each takes more than five CPU seconds.
+      [
+        'actors/peer/host',
+        'actors/peer/data-directory',
+        'actors/peer/host/watchdog/watchdog',
+        'actors/light-peers/partial-replicas',
+        'actors/node/containers/pod-streams',
+        'actors/node/containers/process-container-driver',
+        'actors/node/logs/log-programs',
+        'actors/node/logs/archive',
+        'actors/resources/images/namespace-images',
+        'actors/api/spoiled-objects',
+        'actors/promql/query-budget',
+        'actors/zone/health/alerts',
+        'actors/zone/growth',
+      ],
+      [
+        'cli/backup',
+        'cli/compose/public-projects',
+        'cli/compose/checks',
+        'cli/compose/successors',
+        'cli/start/bundled-program',
+        'long-suite/resume',
+        'uncaught-errors',
+      ],
+      [
+        'mesh/libp2p/hostile-*',
+        'mesh/libp2p/dedicated',
+        'consensus/replica/zone-log',
+        'consensus/replica/observers',
+        'consensus/replica/full-disk',
+        'consensus/replica/lease-storms',
+        'consensus/replica/fencing-storm',
+        'consensus/raft/simulation',
+        'consensus/log/crash',
+      ],
+      ['cli/dashboard/applications-page', 'cli/dashboard/logs-page', 'cli/dashboard/map-page'],
+      ['cli/dashboard/now', 'cli/dashboard/workload-pages'],
+      [
+        'actors/node/storage/csi/driver-volumes',
+        'actors/node/storage/csi/shared-directories',
+        'actors/node/containers/process-confinement',
+        'actors/node/containers/process-pods',
+        'actors/node/containers/volumes/claim-ownership',
+        'actors/node/containers/volumes/mounted-volumes',
+        'actors/node/containers/volumes/node-volume-disk',
+        'actors/node/storage/drbd/drbd-programs',
+        'actors/node/routing/dns/names-without-peer',
+        'actors/node/routing/dns/node-dns-sockets',
+        'consensus/replica/full-tmpfs',
+      ],
+      [
+        'actors/node/routing/ip-service-range',
+        'actors/node/routing/networks/lan-address-announcer',
+        'actors/node/routing/nftables/closed-firewall',
+        'actors/node/routing/nftables/nft-process',
+        'actors/node/routing/nftables/two-peers',
+        'actors/node/routing/nftables/wrong-rules',
+        'actors/node/routing/pod-network/path-mtu',
+        'actors/node/routing/policies/policy-traffic',
+        'actors/node/routing/services/service-traffic',
+      ],
+      ['cli/completion', 'external/*'],
       'conformance/kubelet/*',
-      'consensus/replica/full-tmpfs',
-      'external/*',
+      'conformance/etcd/*',
+      [
+        'actors/node/ingress/haproxy',
+        'actors/node/ingress/haproxy-annotations',
+        'actors/node/ingress/haproxy-auth',
+        'actors/node/ingress/haproxy-gateways',
+        'actors/node/ingress/haproxy-limits',
+        'actors/node/ingress/haproxy-metrics',
+        'actors/node/ingress/haproxy-reloads',
+      ],
     ],
   },
   {
@@ -188,19 +230,16 @@ export const PARTS: readonly Part[] = [
     patterns: ['acceptance/compose', 'acceptance/failover', 'acceptance/*'],
   },
   {
-    // These need no root, but would take `npm test` over its ten minutes. Each uses one thread.
+    // Simulations of several zones. Each uses one thread.
     suite: 'system',
     name: 'simulation',
     runsBesidePrevious: true,
     jobs: 1,
     patterns: [
-      'simulation/owner/owner',
-      'simulation/light-peers',
-      'simulation/set-clocks',
-      'simulation/federation-links',
+      ['simulation/owner/owner', 'simulation/owner/*'],
+      ['simulation/light-peers', 'simulation/set-clocks', 'simulation/federation-links'],
       'simulation/spread/*',
       'simulation/geo/*',
-      'simulation/zones/spread-workloads',
     ],
   },
   {
@@ -209,14 +248,10 @@ export const PARTS: readonly Part[] = [
     runsBesidePrevious: true,
     jobs: 2,
     patterns: [
-      'simulation/*',
-      'mesh/*',
-      'consensus/*',
-      'actors/node/*',
-      'actors/zone/*',
       'actors/*',
-      'cli/*',
-      '*',
+      ['actors/node/*', 'actors/zone/*'],
+      ['mesh/*', 'consensus/*'],
+      ['cli/*', '*'],
     ],
   },
 ];
@@ -227,27 +262,48 @@ export interface Batch {
   readonly files: readonly string[];
 }
 
-/** These start whole peers, and each file gets a process of its own. */
-const RUNS_ALONE = /^tests\/(e2e|acceptance)\/|\.long\.test\.ts$/;
+const E2E_FILES_PER_PROCESS = 4;
 
 const matches = (pattern: string, file: string): boolean =>
   new RegExp(`^tests/${pattern.replaceAll('.', '\\.').replaceAll('*', '.*')}\\.test\\.ts$`).test(
     file,
   );
 
+const specificity = (pattern: string): number =>
+  pattern === '*.long' ? Infinity : pattern.replaceAll('*', '').length;
+
+/** How many of an entry's files one process runs. The long suite records a result for each process. */
+function filesPerProcess({ suite }: Part, entry: string | readonly string[]): number {
+  if (suite === 'long' || entry === 'acceptance/*') return 1;
+  return entry === 'e2e/*' ? E2E_FILES_PER_PROCESS : Infinity;
+}
+
+function nameBatch([first, ...others]: readonly string[], files: readonly string[]): string {
+  if (files.length <= E2E_FILES_PER_PROCESS) return files.join(', ');
+  return `tests/${first}.test.ts${others.length === 0 ? '' : ' and others'}`;
+}
+
 /** In the order of the part's patterns; files are paths from the project's root. */
-export function batchesOf({ patterns }: Part): readonly Batch[] {
-  const allPatterns = PARTS.flatMap((part) => part.patterns);
+export function batchesOf(part: Part): readonly Batch[] {
+  const allPatterns = PARTS.flatMap(({ patterns }) => patterns.flat()).toSorted(
+    (a, b) => specificity(b) - specificity(a),
+  );
   const owned = readdirSync('tests', { recursive: true, encoding: 'utf8' })
     .map((name) => `tests/${name}`)
     .filter((file) => file.endsWith('.test.ts'))
     .sort()
     .map((file) => ({ file, owner: allPatterns.find((pattern) => matches(pattern, file)) }));
-  return patterns.flatMap((pattern) => {
-    const files = owned.filter(({ owner }) => owner === pattern).map(({ file }) => file);
-    if (files.some((file) => RUNS_ALONE.test(file))) {
-      return files.map((file) => ({ name: file, files: [file] }));
+  return part.patterns.flatMap((entry) => {
+    const patterns = [entry].flat();
+    const files = patterns.flatMap((pattern) =>
+      owned.filter(({ owner }) => owner === pattern).map(({ file }) => file),
+    );
+    const size = Math.min(filesPerProcess(part, entry), files.length);
+    const batches: Batch[] = [];
+    for (let at = 0; at < files.length; at += size) {
+      const chosen = files.slice(at, at + size);
+      batches.push({ name: nameBatch(patterns, chosen), files: chosen });
     }
-    return files.length === 0 ? [] : [{ name: `tests/${pattern}.test.ts`, files }];
+    return batches;
   });
 }

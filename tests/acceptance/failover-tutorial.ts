@@ -6,6 +6,7 @@ import type { Customer, Loss } from './order-checks.ts';
 import { startResolver, type Resolver } from './resolver.ts';
 import { addressOf, type Site } from './site.ts';
 import { followTutorial } from './tutorial-run.ts';
+import { checkSpeedTarget } from '../speed-target.ts';
 
 export const OUTAGE_LIMIT_MS = 90_000;
 export const LOSS_LIMIT_MS = 15_000;
@@ -62,11 +63,11 @@ export async function followFailoverTutorial(site: Site): Promise<TutorialOutcom
         offMs = Date.now();
         await paris.powerOff();
         outageMs = (await customer.orderAfter(Date.now())).confirmedMs - offMs;
-        assert.ok(outageMs < OUTAGE_LIMIT_MS, `orders failed for ${outageMs} ms`);
+        checkSpeedTarget('orders failed', outageMs, OUTAGE_LIMIT_MS);
       },
       'count the lost orders': async () => {
         loss = await checkLoss(site, 'london', customer.orders(), offMs);
-        assert.ok(loss.lostMs <= LOSS_LIMIT_MS, `${loss.lostMs} ms of orders are lost`);
+        checkSpeedTarget('orders are lost', loss.lostMs, LOSS_LIMIT_MS);
         assert.deepEqual(await resolver.resolve('orders.apps.example.org'), [1, 2].map(addressOf));
       },
       'switch paris on': paris.boot,
@@ -81,8 +82,6 @@ export async function followFailoverTutorial(site: Site): Promise<TutorialOutcom
         const orders = customer.orders();
         assert.deepEqual(await missingOrders(site, 'paris', 'db-0', orders), loss.orders);
         pauseMs = longestPauseMs(orders, moveMs);
-        // This test shares its cores with others, so `power-cuts.long.test.ts` checks the target for the pause.
-        assert.ok(pauseMs < OUTAGE_LIMIT_MS, `orders paused for ${pauseMs} ms`);
       },
     },
   );

@@ -113,4 +113,10 @@ describe('the tutorial of a first cluster', function () {
       'through the proxy\n',
     );
   });
+
+  it('keeps the data of a machine whose service is uninstalled', async () => {
+    const m2 = site().machine('m2');
+    assert.match(await m2.run('skein uninstall'), /The Skein service was removed/);
+    await m2.run('! systemctl is-active skein && test -d /var/lib/skein/log');
+  });
 });

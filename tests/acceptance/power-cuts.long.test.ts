@@ -14,6 +14,7 @@ import type { Customer, Order } from './order-checks.ts';
 import { ZONES } from './shop-checks.ts';
 import { useSite } from './site-fixture.ts';
 import type { Site } from './site.ts';
+import { checkSpeedTarget } from '../speed-target.ts';
 
 const PAUSE_LIMIT_MS = 15_000;
 const ROUNDS = Number(process.env['SKEIN_ROUNDS'] ?? 100);
@@ -106,8 +107,8 @@ describe('a database that is moved and loses power again and again', function ()
     for (const [name, values] of Object.entries(figures))
       process.stdout.write(`      ${name}, ${range(values)}\n`);
     process.stdout.write(`      ${customer.orders().length} orders\n`);
-    assert.ok(Math.max(...figures.pauseMs) < PAUSE_LIMIT_MS);
-    assert.ok(Math.max(...figures.outageMs) < OUTAGE_LIMIT_MS);
-    assert.ok(Math.max(...figures.lostMs) <= LOSS_LIMIT_MS);
+    checkSpeedTarget('the longest pause', Math.max(...figures.pauseMs), PAUSE_LIMIT_MS);
+    checkSpeedTarget('the longest outage', Math.max(...figures.outageMs), OUTAGE_LIMIT_MS);
+    checkSpeedTarget('the largest loss', Math.max(...figures.lostMs), LOSS_LIMIT_MS);
   });
 });

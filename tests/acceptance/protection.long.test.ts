@@ -9,6 +9,7 @@ import { startResolver } from './resolver.ts';
 import { useSite } from './site-fixture.ts';
 import { ACME_DIRECTORY, addressOf } from './site.ts';
 import type { Move } from '../../actors/index.ts';
+import { checkSpeedTarget } from '../speed-target.ts';
 
 /** The first machine of a zone has the zone's name. */
 const MACHINES = ['paris', 'london', 'office', 'paris2', 'paris3'];
@@ -74,7 +75,7 @@ describe('a protected shop in zones of 3, 1 and 1 machines', function () {
     process.stdout.write(
       `      outage ${outageMs} ms, lost ${loss.orders.length} orders, reported ${loss.reportedMs} ms\n`,
     );
-    assert.ok(outageMs < OUTAGE_LIMIT_MS, `orders failed for ${outageMs} ms`);
+    checkSpeedTarget('orders failed', outageMs, OUTAGE_LIMIT_MS);
   }
 
   it('gets its goal with one command, and keeps each order', async () => {

@@ -14,9 +14,9 @@ describe('the discovery of a peer that serves only the core group', () => {
     const json = ({ path }: { path: string }): Promise<unknown> =>
       path === '/api' ? Promise.resolve(core) : Promise.reject(failure);
     const resources = await discoverResources({ json } as Client);
-    assert.equal(targetsOf(resources, ['pod', 'web'], 'get')[0]?.resource.kind, 'Pod');
+    assert.equal(targetsOf(resources, ['pod', 'web'])[0]?.resource.kind, 'Pod');
     assert.throws(() => resources.named('deployments'), failure);
     assert.throws(() => resources.ofKind('apps/v1', 'Deployment'), failure);
-    assert.throws(() => targetsOf(resources, ['all'], 'delete'), failure);
+    assert.throws(() => targetsOf(resources, ['all']), failure);
   });
 });

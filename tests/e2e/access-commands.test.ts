@@ -39,7 +39,7 @@ describe('the commands for access', () => {
     await peers.start('ada', ['--zone=paris']);
   });
   after(async () => {
-    await provider?.close();
+    provider?.close();
     await Promise.all([peers?.end(), office?.end()]);
     home?.remove();
   });

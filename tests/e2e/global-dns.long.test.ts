@@ -7,6 +7,7 @@ import { startResolver } from '../acceptance/resolver.ts';
 import { useSite } from '../acceptance/site-fixture.ts';
 import { addressOf, type Site } from '../acceptance/site.ts';
 import { eventually, until } from '../until.ts';
+import { checkSpeedTarget } from '../speed-target.ts';
 
 const DOMAIN = 'apps.example.org';
 const HOST = `www.${DOMAIN}`;
@@ -55,7 +56,7 @@ const print = (line: string): boolean => process.stdout.write(`      ${line}\n`)
 describe('global DNS in three zones', function () {
   const site = useSite(this, NAMES);
 
-  it('gives a resolver only live addresses within 40 s of a zone’s loss, and the zone again after its return', async () => {
+  it('gives a resolver only live addresses after a zone’s loss, and the zone again after its return', async () => {
     await install(site(), (name) => `--new-zone ${name}`, 'skein spread shop');
     for (const server of ADDRESSES) await untilAnswered(site(), server, ADDRESSES);
     const { resolve, onClient } = await startResolver(site(), DOMAIN, ADDRESSES);
@@ -80,7 +81,7 @@ describe('global DNS in three zones', function () {
     await untilResolves(ADDRESSES.slice(1));
     const tookMs = Math.round(performance.now() - lostMs);
     print(`only live addresses after ${tookMs} ms`);
-    assert.ok(tookMs < FAILOVER_TARGET_MS, `it took ${tookMs} ms`);
+    checkSpeedTarget('the resolver gave a lost address', tookMs, FAILOVER_TARGET_MS);
     await site().machine('m1').boot();
     for (const server of ADDRESSES) await untilAnswered(site(), server, ADDRESSES);
   });

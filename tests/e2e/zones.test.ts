@@ -9,6 +9,7 @@ import { skipBecause } from '../skip-because.ts';
 import { sandboxTrouble, tryInside } from '../torture/sandbox.ts';
 import { NAT_PROBE } from './nat/network.ts';
 import type { ZonesReport } from './zones/run.ts';
+import { checkSpeedTarget } from '../speed-target.ts';
 
 const program = fileURLToPath(new URL('./zones/run.js', import.meta.url));
 const packages = [
@@ -45,6 +46,6 @@ describe('zones across clouds', function () {
     equal(seen.answersBefore.includes('a'), false);
     ok(seen.answered > 0);
     deepEqual(seen.answersAfter, [seen.lost === 'b' ? 'd' : 'b']);
-    ok((seen.lastFailureMs ?? 0) <= 2_000, `a request failed ${seen.lastFailureMs} ms later`);
+    checkSpeedTarget('requests failed', seen.lastFailureMs ?? 0, 2_000);
   });
 });

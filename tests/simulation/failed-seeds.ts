@@ -1,4 +1,4 @@
-// Every seed that ever failed, with what it found: `npm run test:long -- simulation` replays them all.
+// Every seed that ever failed, with what it found: CI replays them all.
 
 export interface FailedSeed {
   readonly seed: number;

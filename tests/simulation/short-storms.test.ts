@@ -1,24 +1,14 @@
-// A short storm in each simulator, for `npm test`. `npm run test:long -- simulation` runs more seeds and larger clusters.
+// A short storm in each simulator, beside those of `failed-seeds.test.ts`. `npm run test:long -- simulation` runs more seeds and larger clusters.
 
 import { deepEqual, ok } from 'node:assert/strict';
 import { runMesh } from './mesh/run.ts';
 import { meshScenarios } from './mesh/scenarios/index.ts';
-import { formatReport } from './report.ts';
-import { runScenario } from './scenario.ts';
 import { failedZoneSeeds } from './zone/failed-zone-seeds.ts';
 import { formatZoneFailure } from './zone/report.ts';
 import { runZone } from './zone/scenario.ts';
 import { runZones } from './zones/zone-scenario.ts';
 
 describe('a short storm', () => {
-  for (const witnesses of [0, 1]) {
-    it(`leaves a cluster of three peers, ${witnesses} of them a witness, healed`, async () => {
-      const report = await runScenario({ seed: 101, peers: 3, witnesses, minutes: 0.5 });
-      deepEqual(report.wrongs, [], formatReport(report));
-      ok(report.writes.acknowledged > 0);
-    });
-  }
-
   it('breaks no promise of the Raft log, with any seed that once did', async () => {
     for (const { seed } of failedZoneSeeds) {
       const report = await runZone({ seed });

@@ -2,25 +2,15 @@
 
 import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
 import { askedSeed } from '../seeds.ts';
-import { failedSeeds } from './failed-seeds.ts';
-import { formatLines, formatReport } from './report.ts';
-import { runScenario, type Report, type ScenarioOptions } from './scenario.ts';
+import { runScenario } from './scenario.ts';
+import { weather } from './weather.ts';
 
 /** SKEIN_SEED adds one more. */
 const usualSeeds = [101, 102, 103, 104, 105, 106, 107, 108, 109, 110];
 const sizes = [3, 5, 10, 4, 3] as const;
 const minutes = 0.5;
-/** The last lines of the ring that a failing seed shows. */
-const shownLines = 40;
 
 // Real time depends on the machine, so the run is bounded by virtual time.
-
-async function weather(options: ScenarioOptions): Promise<Report> {
-  const report = await runScenario(options);
-  const lines = formatLines(report.lines.slice(-shownLines));
-  equal(report.wrongs.length, 0, `\n${lines}\n${formatReport(report)}`);
-  return report;
-}
 
 describe('a simulated cluster', function () {
   for (const [i, seed] of usualSeeds.entries()) {
@@ -44,12 +34,6 @@ describe('a simulated cluster', function () {
   for (const seed of askedSeed === undefined ? [] : [askedSeed]) {
     it(`of 10 peers heals after the storm of seed ${seed}, which SKEIN_SEED names`, async () => {
       await weather({ seed, minutes: 1 });
-    });
-  }
-
-  for (const { found, ...options } of failedSeeds) {
-    it(`weathers seed ${options.seed}, which once found: ${found}`, async () => {
-      await weather(options);
     });
   }
 

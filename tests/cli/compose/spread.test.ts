@@ -12,7 +12,7 @@ import { inZone, zoneOf } from '../../../cli/client/zones/zone-choice.ts';
 import { unreachablePeer } from '../../../cli/shell/failure.ts';
 import type { Terminal } from '../../../cli/shell/terminal.ts';
 import { startComposeApi } from './compose-api.ts';
-import { createSystemClock } from '../../../runtime/index.ts';
+import { SYSTEM_PORTS } from '../../../cli/client/command-ports.ts';
 
 const { signal } = new AbortController();
 
@@ -30,7 +30,7 @@ describe('a Compose project in several zones', () => {
   it('pulls an image in the zone of the machine that needs it', async () => {
     const created: KubeObject[] = [];
     const objects = {
-      client: { clock: createSystemClock() },
+      client: SYSTEM_PORTS,
       list: async () => [
         inZone({ spec: { nodeName: 'near' } }, 'paris'),
         inZone({ spec: { nodeName: 'far' } }, 'office'),
@@ -74,7 +74,7 @@ describe('a Compose project in several zones', () => {
     let own: KubeObject | undefined;
     const store = async (lease?: KubeObject): Promise<void> => void (own = lease);
     const objects = {
-      client: { clock: createSystemClock() },
+      client: SYSTEM_PORTS,
       project: 'shop',
       list: async () => (own === undefined ? [] : [own]),
       get: async () => own ?? Promise.reject(unreachablePeer('zone office is unreachable')),

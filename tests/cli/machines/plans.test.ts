@@ -38,10 +38,7 @@ describe('adding machines', () => {
   });
 
   it('never lets a destination become an option of ssh', () => {
-    assert.throws(
-      () => checkDestinations(['-oProxyCommand=x'], 'machines add'),
-      /is not \[USER@\]HOST/,
-    );
+    assert.throws(() => checkDestinations(['-oProxyCommand=x']), /is not \[USER@\]HOST/);
   });
 
   it('says why a machine cannot be used', () => {

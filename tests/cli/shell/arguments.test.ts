@@ -234,13 +234,13 @@ describe('small texts', () => {
   });
 
   it('changes of labels come after the objects', () => {
-    assert.deepEqual(parseChanges(['node', 'peer-1', 'a=b', 'c=', 'd-'], 'label'), {
+    assert.deepEqual(parseChanges(['node', 'peer-1', 'a=b', 'c=', 'd-']), {
       args: ['node', 'peer-1'],
       changes: { a: 'b', c: '', d: null },
     });
-    wrong(() => parseChanges(['node', 'peer-1'], 'label'), /KEY=VALUE sets a key, KEY- removes/);
-    wrong(() => parseChanges(['node', 'a=b', 'peer-1'], 'label'), /list the objects first/);
-    wrong(() => parseChanges(['node', 'x', 'a=b', 'a-'], 'label'), /a is changed twice/);
+    wrong(() => parseChanges(['node', 'peer-1']), /KEY=VALUE sets a key, KEY- removes/);
+    wrong(() => parseChanges(['node', 'a=b', 'peer-1']), /list the objects first/);
+    wrong(() => parseChanges(['node', 'x', 'a=b', 'a-']), /a is changed twice/);
   });
 
   it('the end of a command in a container is its exit code', () => {

@@ -108,6 +108,9 @@ describe('a credential for CI', () => {
     const { code, err } = await runAs({}, ['credential', 'token', '--audience=skein']);
     assert.equal(code, 1);
     assert.match(err, /id-token: write.*SKEIN_ID_TOKEN/);
+    const job = { environment: { SKEIN_ID_TOKEN: 'of-the-job' } };
+    const { out } = await runAs(job, ['credential', 'token', '--audience=skein']);
+    assert.match(out, /"kind":"ExecCredential".*"token":"of-the-job"/);
   });
 
   it('renews a token that expires while a command runs', async () => {

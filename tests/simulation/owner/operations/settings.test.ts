@@ -57,6 +57,32 @@ describe('small commands against simulated peers', () => {
       }
     }));
 
+  it('run a pod, expose it, and describe the API and this program', () =>
+    runOnSite({ aws: 1 }, async ({ skein }) => {
+      await skein('create namespace shop');
+      await skein('run box --image registry.test/db:1');
+      await skein('wait pod/box --for condition=Ready');
+      await skein('expose pod box --port 80');
+      assert.match(await skein('get service box -o jsonpath={.spec.selector.run}'), /box/);
+      assert.match(await skein('create token default'), /signed/);
+      assert.match(await skein('explain pod.spec.nodeName'), /nodeName.*string/);
+      assert.match(await skein('version'), /\d+\.\d+\.\d+/);
+      assert.match(await skein('completion bash'), /complete .*skein/);
+    }));
+
+  it('let the last zone go on alone when the other voting zones are lost', () =>
+    runOnSite(
+      { aws: 1, office: 1, paris: 1 },
+      async ({ skein, skeinFails, machines, member, world }) => {
+        for (const name of ['office-p01', 'paris-p01']) machines.cutPower(member(name));
+        await world.sleep(30);
+        await skeinFails('zones remove paris');
+        await skein('zones recover --yes');
+        await skein('zones remove paris');
+        assert.doesNotMatch(await skein('zones'), /^paris /m);
+      },
+    ));
+
   it('change the settings of a zone, and show them again', () =>
     runOnSite({ aws: 1, paris: 1 }, async ({ skein, notifications }) => {
       await skein('ingress set use-forwarded-headers=true proxy-real-ip-cidr=192.0.2.0/24');

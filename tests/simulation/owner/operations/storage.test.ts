@@ -33,6 +33,7 @@ describe("a database's volume on simulated machines", () => {
       const protect = 'protect shop --survive machine';
       assert.match(await skein(protect), /copied to a replicated volume[^]*loses no data/);
       assert.doesNotMatch(await skein(protect), /copied/);
+      assert.match(await skein('volumes'), /data +replicated .* machine/);
       await database.expectWriting();
       const lost = database.machine();
       machines.cutPower(member(lost));
