@@ -97,4 +97,10 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       'a returning home zone starts the workload on an empty volume before it replays the deletion',
   },
+  {
+    sequence:
+      '60282 files goal: off writer 50; wait end+15; evacuate writer &; wait 10; unspread &; wait 10; move aws &; off writer 5; wait end-1; spread aws,office,paris @aws &; wait stop; evacuate writer @aws &; wait 3; open writer @aws &; wait stop; unspread @aws &; wait 1; move office @office; wait stop; spread aws,office,paris @aws &; wait stop; move office; wait 1; unspread &; wait stop',
+    found:
+      'the volumes move to a zone without their workload, after another zone has spread a namespace of the same name',
+  },
 ];

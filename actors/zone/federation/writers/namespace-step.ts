@@ -35,12 +35,14 @@ import type { TryPlacement } from '../../../objects/scheduling/trial-placement.t
 import { usesAnyOf } from '../../../objects/storage/claim-users.ts';
 import {
   misplacedClaims,
+  missingObjectOf,
   nodesOfVolumes,
   standbyObstacle,
   writerPods,
   type StandbySources,
 } from './standby-nodes.ts';
 import { zoneReportOf } from './zone-report.ts';
+import { phaseOf } from '../../../objects/federation/move-phases.ts';
 
 export const WRITERS_DUTY = 'zone-writers';
 
@@ -287,8 +289,13 @@ export function createNamespaceStep(
     seen: VolumeObservation,
   ): Promise<boolean> {
     const self = ownZone(records) ?? '';
+    // The lost zone's pods run again when it returns, but only if it still has the volumes.
+    const isUseless =
+      phaseOf(known) !== 'forced' &&
+      missingObjectOf({ view: objects.view, records, namespace }, known) !== undefined;
     // A zone of an earlier release may have changed the voters without a new version of the fence.
     const isWatching =
+      !isUseless &&
       needsEvidence(known, self, seen) &&
       federation.zones().every((one) => !one.isReachable || supportsReplication(one));
     if (!isWatching) evidence = undefined;

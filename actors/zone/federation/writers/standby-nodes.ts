@@ -19,6 +19,7 @@ import {
 } from '../../../objects/storage/geo-volumes.ts';
 import { freeGeoBytes, promisedStorage } from '../../../objects/storage/local-storage.ts';
 import { claimNamesOf, storageBytes } from '../../../objects/storage/volume-claims.ts';
+import { deletedUids, isOfDeletedClaim } from '../../../objects/federation/deletion-records.ts';
 
 type Pod = Stored<'Pod'>;
 
@@ -73,12 +74,38 @@ export function pinnedTo(pod: Pod, node: string | undefined): Pod {
   };
 }
 
+/**
+ * A claim or StatefulSet of the record that this zone has no mirror of, although nobody deleted it. The primary zone may
+ * have had a namespace of this name before the spread. Nothing would use the volumes here.
+ */
+export function missingObjectOf(
+  { view, records, namespace }: Omit<StandbySources, 'tryPlacement'>,
+  { claims, statefulSets }: PrimaryRecord,
+): string | undefined {
+  const [claim] =
+    Object.entries(claims).find(
+      ([name, listed]) =>
+        listed.claimUid !== undefined &&
+        view.get('PersistentVolumeClaim', namespace, name) === undefined &&
+        !isOfDeletedClaim(records, { namespace, name }, listed),
+    ) ?? [];
+  if (claim !== undefined) return `claim ${claim}`;
+  const statefulSet = statefulSets.find(
+    (name) =>
+      view.get('StatefulSet', namespace, name) === undefined &&
+      deletedUids(records, { kind: 'StatefulSet', namespace, name }).length === 0,
+  );
+  return statefulSet && `StatefulSet ${statefulSet}`;
+}
+
 /** Why the workloads could not run in this zone after a takeover; undefined if they could. */
 export function standbyObstacle(
   sources: StandbySources,
   primary: PrimaryRecord,
 ): string | undefined {
   const { view, tryPlacement } = sources;
+  const missing = missingObjectOf(sources, primary);
+  if (missing !== undefined) return `it lacks the ${missing}, which zone ${primary.zone} has`;
   const pods = writerPods(sources, primary).map((pod) => ({
     pod,
     nodes: nodesOfVolumes(view, primary, pod),
