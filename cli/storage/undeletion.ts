@@ -166,6 +166,25 @@ async function prepareNamespace(
   return own;
 }
 
+/** A move that was under way may have taken the volume from the holder to another zone. */
+async function whyUnbound(
+  zones: Trash['zones'],
+  holder: Client,
+  volume: string,
+  { namespace, name }: UndeleteOptions,
+): Promise<string | undefined> {
+  for (const client of new Set([holder, ...zones.map((zone) => zone.client)])) {
+    const found = await findInZone(client.api.persistentVolumeClaims(namespace), name);
+    const { volumeName = volume } = found?.spec ?? {};
+    if (volumeName === volume && found?.status?.phase === 'Bound') return undefined;
+    if (volumeName !== volume && client === holder)
+      throw refused(
+        `Another claim ${namespace}/${name} was created meanwhile. Delete it, and repeat this command.`,
+      );
+  }
+  return `the claim is not bound: see skein why pvc/${name} -n ${namespace}`;
+}
+
 /** Names a zone that has the new claim, and does not know yet where its volume is. */
 async function zoneUnaware(
   zones: Trash['zones'],
@@ -223,17 +242,7 @@ export async function undeleteVolume(
       : { metadata, spec: { ...spec, volumeName: volume } };
   const claims = writer.api.persistentVolumeClaims(namespace);
   await until(() => unlessExisting(claims.create(manifest)));
-  await until(async () => {
-    const found = await findInZone(holder.api.persistentVolumeClaims(namespace), name);
-    const { volumeName = volume } = found?.spec ?? {};
-    if (volumeName !== volume)
-      throw refused(
-        `Another claim ${namespace}/${name} was created meanwhile. Delete it, and repeat this command.`,
-      );
-    return found?.status?.phase === 'Bound'
-      ? undefined
-      : `the claim is not bound: see skein why pvc/${name} -n ${namespace}`;
-  });
+  await until(() => whyUnbound(trash.zones, holder, volume, options));
 
   await until(() => zoneUnaware(trash.zones, holder, options));
   // From now on the volume itself ties the claim to its zone.

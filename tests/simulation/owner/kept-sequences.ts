@@ -103,4 +103,8 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       'the volumes move to a zone without their workload, after another zone has spread a namespace of the same name',
   },
+  {
+    sequence: '1 files pg: erase pg; wait 3; move paris &; wait 1; undelete pg',
+    found: '`volumes undelete` never ends if a move takes the volume to another zone meanwhile',
+  },
 ];
