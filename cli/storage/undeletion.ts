@@ -122,7 +122,9 @@ async function settledTrash(
     trash = await readTrash(context);
     const name = `${options.namespace}/${options.name}`;
     if (trash.pending.some(({ claim, isLive }) => isLive && claim === name))
-      throw nameTaken(options);
+      throw refused(
+        `The volume of claim ${name} still exists, so nothing was changed. It waits for its StatefulSet to create the claim again.`,
+      );
     return remains ?? whyUnsettled(trash, options);
   });
   return trash;

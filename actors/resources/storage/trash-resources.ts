@@ -5,7 +5,7 @@ import type { ExtraRequest, ExtraResource, ExtraResources } from '../../api/extr
 import { isOfDeletedClaim } from '../../objects/federation/deletion-records.ts';
 import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
 import { isEnding } from '../../objects/finalizers.ts';
-import { GEO_PROVISIONER, isStandby } from '../../objects/storage/geo-volumes.ts';
+import { GEO_PROVISIONER, isGeoVolume, isStandby } from '../../objects/storage/geo-volumes.ts';
 import { isBoundTo, nodeOfLocalVolume } from '../../objects/storage/volume-claims.ts';
 import { REPLICATED_PROVISIONER } from '../../objects/storage/replicated-volumes.ts';
 import {
@@ -31,6 +31,8 @@ import {
   type TrashDependencies,
 } from './trash-access.ts';
 import { volumeUndeletions } from './undeletion-resource.ts';
+import type { StoreView } from '../../../consensus/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 
 /** The most nodes that are asked at once. */
 const REQUESTS_LIMIT = 64;
@@ -77,6 +79,19 @@ export interface DeletedVolumeList {
   }[];
 }
 
+/** Whether no deletion will release a volume that waits for its claim. The end of a spread leaves it waiting. */
+function staysReserved(
+  records: StoreView,
+  volume: Stored<'PersistentVolume'>,
+  claim: { readonly namespace: string; readonly name: string },
+): boolean {
+  const primary = primaryOf(records, claim.namespace);
+  if (primary === undefined) return isGeoVolume(volume);
+  const listed = replicatedClaim(primary, claim.name);
+  if (listed?.id !== volume.metadata.name) return false;
+  return listed.claimUid === undefined && !isOfDeletedClaim(records, claim, listed);
+}
+
 function pendingVolumes(
   { objects: { view }, store: { view: records } }: TrashDependencies,
   request: ExtraRequest,
@@ -89,13 +104,9 @@ function pendingVolumes(
     const isAwaitingClaim = volume.status?.phase === 'Available' && undeletedFrom(volume);
     const stays = volume.spec?.persistentVolumeReclaimPolicy !== 'Delete' || isAwaitingClaim;
     if (node === undefined || hasClaim || stays || !mayCreateClaims(request, namespace)) return [];
-    const listed = replicatedClaim(primaryOf(records, namespace), name);
+    const isReserved = !isStandby(volume) && volume.spec?.claimRef?.uid === undefined;
     const isLive =
-      listed?.id === volume.metadata.name &&
-      listed.claimUid === undefined &&
-      !isOfDeletedClaim(records, { namespace, name }, listed) &&
-      !isStandby(volume) &&
-      volume.spec?.claimRef?.uid === undefined;
+      isReserved && !isEnding(volume) && staysReserved(records, volume, { namespace, name });
     return { claim: `${namespace}/${name}`, node, isStandby: isStandby(volume), isLive };
   });
 }

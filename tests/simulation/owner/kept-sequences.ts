@@ -107,4 +107,10 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     sequence: '1 files pg: erase pg; wait 3; move paris &; wait 1; undelete pg',
     found: '`volumes undelete` never ends if a move takes the volume to another zone meanwhile',
   },
+  {
+    sequence:
+      '80296 pg goal: move office @office; evacuate writer &; drop-standby pg @paris; wait 1; unspread &; wait stop; erase pg @paris &; open writer; wait stop; skein zones @aws &; wait stop; unspread; wait 0.3; spread aws,office,paris @paris; wait stop; move paris @office &; evacuate writer &; wait stop; undelete pg; open writer; wait 1; erase pg @paris; wait stop',
+    found:
+      '`volumes undelete` waits for ever for a volume that has outlasted the spread without its claim',
+  },
 ];
