@@ -32,7 +32,7 @@ async function confirmFailover(
   terminal.err(
     `If ${primary} does not respond, ${lost} are lost. It keeps them, should it return.\n` +
       (maxDataLossSeconds === undefined
-        ? `Nothing fences the writers in ${primary}: make sure that their machines are off.\n`
+        ? `Nothing fences the writers in ${primary}: turn their machines off, and keep them off until they can reach another zone.\n`
         : `${to} takes over once the writers in ${primary} are fenced.\n`),
   );
   await confirmUnless(args.isSet('yes') === true, terminal, `Fail over to ${to}? Type yes: `);

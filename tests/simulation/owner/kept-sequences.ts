@@ -113,4 +113,10 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       '`volumes undelete` waits for ever for a volume that has outlasted the spread without its claim',
   },
+  {
+    sequence:
+      '90009 files pg: crash aws-p01 1; wait 15; failover @paris &; wait stop; failover; wait stop; failover @office &; wait stop; goal nothing &; drop-standby files @aws; wait 1; writers stay @paris &; wait 3; erase files &; wait stop; apply files; delete-pods files; wait 0.3; isolate writer 50; wait end-1',
+    found:
+      'a failover without fencing does not say that the old machines must stay off while they are cut off',
+  },
 ];

@@ -14,9 +14,11 @@ export interface Outages {
   readonly freeze: (machine: Machine) => EndOutage;
   /** Drops all packets in one direction. */
   readonly cut: (from: Machine, to: Machine) => EndOutage;
+  /** Whether the zone has no working link to a running machine of another zone. */
+  readonly isCutOff: (zone: string) => boolean;
 }
 
-export function createOutages({ zones, spawn }: OwnerWorld): Outages {
+export function createOutages({ zones, machines, spawn }: OwnerWorld): Outages {
   const counts = new Map<string, number>();
   const isActive = (key: string): boolean => (counts.get(key) ?? 0) > 0;
   const begin = (key: string, repair: () => void): EndOutage => {
@@ -27,6 +29,11 @@ export function createOutages({ zones, spawn }: OwnerWorld): Outages {
     };
   };
   const downKey = ({ member }: Machine): string => `down ${member.name}`;
+  const frozenKey = ({ member }: Machine): string => `frozen ${member.name}`;
+  const cutKey = (from: Machine, to: Machine): string =>
+    `cut ${from.member.name} ${to.member.name}`;
+  const canReach = (from: Machine, to: Machine): boolean =>
+    ![downKey(to), frozenKey(to), cutKey(from, to), cutKey(to, from)].some(isActive);
   const keepDown = (machine: Machine): EndOutage =>
     begin(downKey(machine), () => machine.cluster.start(machine.member));
 
@@ -52,16 +59,22 @@ export function createOutages({ zones, spawn }: OwnerWorld): Outages {
       if (member.life?.host.status() === 'running') spawn(stopAndRestart());
       return end;
     },
-    freeze: ({ cluster, member }) => {
+    freeze: (machine) => {
+      const { cluster, member } = machine;
       cluster.freeze(member);
-      return begin(`frozen ${member.name}`, () => cluster.resume(member));
+      return begin(frozenKey(machine), () => cluster.resume(member));
     },
     cut: (from, to) => {
       const network = from.zone === to.zone ? from.cluster.network : zones.world.guests;
       const setCut = (isCut: boolean): void =>
         network?.setPath({ isCut }, from.member.name, to.member.name);
       setCut(true);
-      return begin(`cut ${from.member.name} ${to.member.name}`, () => setCut(false));
+      return begin(cutKey(from, to), () => setCut(false));
     },
+    isCutOff: (zone) =>
+      !machines.some(
+        (from) =>
+          from.zone === zone && machines.some((to) => to.zone !== zone && canReach(from, to)),
+      ),
   };
 }

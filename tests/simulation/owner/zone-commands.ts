@@ -10,6 +10,10 @@ import { ZONES } from './sequence.ts';
 const DETECTION_SECONDS = 20;
 /** How long the owner lets an evacuation run before removing the zone. */
 const EVACUATION_SECONDS = 30;
+/** The owner tries a former primary zone this often, lets it boot, and then watches its links for a while. */
+const RETRY_SECONDS = 60;
+const BOOT_SECONDS = 3;
+const WATCH_SECONDS = 12;
 
 /** A command that is one line, made from the step's arguments. */
 const plain =
@@ -42,6 +46,17 @@ const evacuate: OwnerCommand = ({ laptop, undoSteps }, { args: [evacuated], zone
   return laptop.skein(zone, `evacuate ${evacuated}`);
 };
 
+/** Turns a former primary zone on again. As the command asks, it stays off while it can reach no other zone. */
+async function bringBack(owner: Owner, zone: string, powerOn: EndOutage): Promise<void> {
+  const { world, outages } = owner;
+  // The wait has an end, because the owner may be keeping the other zones off for the same reason.
+  await world.waitFor(() => !outages.isCutOff(zone), RETRY_SECONDS);
+  powerOn();
+  await world.sleep(BOOT_SECONDS);
+  if (await world.waitFor(() => outages.isCutOff(zone), WATCH_SECONDS))
+    await bringBack(owner, zone, powerOff(owner, zone));
+}
+
 /** Without automatic failover nothing fences the old writers, so the owner turns their zone off, as the command asks. */
 const failOver: OwnerCommand = async (owner, { zone }) => {
   const { world, laptop } = owner;
@@ -50,7 +65,7 @@ const failOver: OwnerCommand = async (owner, { zone }) => {
   if (move === undefined || standby === undefined) return false;
   const powerOn = move.maxDataLossSeconds === undefined ? powerOff(owner, move.primary) : undefined;
   const isDone = await laptop.skein(standby, `move ${NAMESPACE} --to ${standby} --failover --yes`);
-  powerOn?.();
+  if (powerOn !== undefined) world.spawn(bringBack(owner, move.primary, powerOn));
   return isDone;
 };
 
