@@ -77,14 +77,14 @@ function reportOf(
   const isSpread = spreadOf(records, namespace) !== undefined;
   if (claim === undefined || isEphemeral(claim) || !isSpread) return undefined;
   const primary = primaryOf(records, namespace);
-  const report = { created: creationOf(claim), hasVolume: hasVolume(claim) };
-  if (replicatedClaim(primary, name) === undefined) {
-    const knownVolume = Object.values(primary?.claims ?? {})[0]?.id ?? '';
-    return report.hasVolume ? report : { ...report, knownVolume };
-  }
-  return primary?.zone === ownZone(records)
-    ? { ...report, isReplicated: true }
-    : { ...report, hasVolume: false };
+  const listed = replicatedClaim(primary, name);
+  const isReplicated = listed !== undefined && primary?.zone === ownZone(records);
+  const report = { created: creationOf(claim), ...(isReplicated && { isReplicated }) };
+  if (hasVolume(claim) && (listed === undefined || isReplicated))
+    return { ...report, hasVolume: true };
+  // The report may outlast the record that this zone knows, so it always says which one that is.
+  const known = listed ?? Object.values(primary?.claims ?? {})[0];
+  return { ...report, hasVolume: false, knownVolume: known?.id ?? '' };
 }
 
 /** The key is the record's path below this zone's counts prefix: NAMESPACE/RESOURCE/NAME; or NAMESPACE/aliases/NAME. */
