@@ -1,27 +1,26 @@
 // `skein zones remove` removes a lost zone; `skein zones recover` continues without the votes of lost zones.
 
-import { handOverImages, leaveDataFlag } from '../../images/image-handover.ts';
 import type { Command } from '../../shell/command.ts';
 import { EXIT, wrongUsage } from '../../shell/failure.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
+import { removeZone } from '../zone-removal.ts';
 
 export const zonesRemoveCommand: Command = {
   name: 'zones remove',
   summary: 'Remove a permanently lost zone, by vote of the other zones',
   usage: 'ZONE',
-  flags: leaveDataFlag,
+  flags: {
+    'leave-data': {
+      help: 'go on even if it is a primary zone, or has the only copy of a loaded image',
+    },
+  },
   asksPeer: true,
   examples: ['skein zones remove paris'],
   run: async (invocation) => {
     const { args, terminal } = invocation;
     const zone = onlyArgument(args, 'Specify one zone: `skein zones` lists them.');
     const { client } = await invocation.session();
-    await handOverImages({ client, terminal }, { zone }, args.isSet('leave-data') === true);
-    const { zones } = (await client.api.zoneChanges.create({ spec: { remove: zone } })).status;
-    terminal.out(`${zone} removed, zones now: ${zones.join(', ')}\n`);
-    terminal.err(
-      'If the zone returns, its pods keep running, and it needs a new token to rejoin.\n',
-    );
+    await removeZone({ client, terminal }, zone, args.isSet('leave-data') === true);
     return EXIT.done;
   },
 };

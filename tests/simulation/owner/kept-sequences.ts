@@ -119,4 +119,16 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       'a failover without fencing does not say that the old machines must stay off while they are cut off',
   },
+  {
+    sequence:
+      '110041 files: freeze writer-machine 45; wait 3; retire writer; wait end-1; crash writer-machine 1; wait end-1; skein volumes trash @aws; wait 3; freeze writer-machine 45; wait end-1; freeze writer-machine 45; wait end-1',
+    found:
+      '`zones remove` of an unreachable primary zone does not say that its volumes need a failover',
+  },
+  {
+    sequence:
+      '110334 files pg goal: move aws &; wait 3; move office @paris; wait 0.3; start-over &; wait 0.3; off writer 120; wait 3; skein protect shop @aws &; off office 5; off aws-p01 120; retire writer &; isolate aws 120; wait end+15; move aws @aws; wait 10',
+    found:
+      'a report about the volumes of a deleted namespace lets two zones start its successor’s StatefulSet',
+  },
 ];

@@ -25,6 +25,18 @@ describe('the simulated owner', () => {
     assert.match(transcript.join('\n'), /paris\$ skein spread shop --over aws,office => 0/);
   });
 
+  it('cannot remove a primary zone that responds', async () => {
+    const transcript: string[] = [];
+    const print = (line: string): void => void transcript.push(line);
+    const sequence = parseSequence('1 files: skein zones remove aws @office');
+    const { violation } = await runSequence(sequence, { print });
+    assert.match(
+      transcript.join('\n'),
+      /remove aws => 1\s+skein: Zone aws is the primary zone of shop/,
+    );
+    assert.equal(violation, undefined);
+  });
+
   it('repeats a run exactly, with commands that watch and that load modules', async () => {
     const sequence = parseSequence('1 files goal: move office &; restart files; goal nothing');
     const [one, other] = [await expectPass(sequence), await expectPass(sequence)];

@@ -33,6 +33,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     edits: [
       MIRROR_DELETES_CLAIM,
       ['unreplicated-writes.js', '!recordsDeletions(records) || isRecorded(kv)', 'true'],
+      ['mirroring/write-replay.js', 'zoneThatUses(view, records, key)', 'undefined'],
     ],
     seed: 38,
   },

@@ -10,6 +10,7 @@ import { ZONES } from './sequence.ts';
 const DETECTION_SECONDS = 20;
 /** How long the owner lets an evacuation run before removing the zone. */
 const EVACUATION_SECONDS = 30;
+const FAILOVER_ATTEMPTS = 10;
 /** The owner tries a former primary zone this often, lets it boot, and then watches its links for a while. */
 const RETRY_SECONDS = 60;
 const BOOT_SECONDS = 3;
@@ -111,6 +112,19 @@ const declareLost: OwnerCommand = async (owner, { args: [lost = ''], zone }) => 
   return false;
 };
 
+/** If the removed zone is still the primary zone, `zones remove` tells the owner to run `zones lost`. */
+async function finishRemoval(
+  { world, laptop }: Owner,
+  removed: string,
+  asked: string,
+): Promise<void> {
+  for (let attempt = 0; attempt < FAILOVER_ATTEMPTS; attempt++) {
+    if ((await readMove(world, asked))?.primary !== removed) return;
+    if (await laptop.skein(asked, `zones lost ${removed} --yes`)) return;
+    await world.sleep(DETECTION_SECONDS);
+  }
+}
+
 /** Evacuates a zone, removes it, and turns it off. */
 const retire: OwnerCommand = async (owner, call) => {
   const { world, laptop, checker, retiredZones } = owner;
@@ -124,8 +138,10 @@ const retire: OwnerCommand = async (owner, call) => {
   const isSpare =
     (await readMove(world, beside)) !== undefined && checker.hasReplicasOutside(retired);
   const isDone = isSpare && (await laptop.skein(beside, `zones remove ${retired}`));
-  if (isDone || (await isRemoved(owner, retired))) powerOff(owner, retired);
-  else retiredZones.delete(retired);
+  if (isDone || (await isRemoved(owner, retired))) {
+    powerOff(owner, retired);
+    await finishRemoval(owner, retired, beside);
+  } else retiredZones.delete(retired);
   return isDone;
 };
 

@@ -1,0 +1,44 @@
+// Removes a zone from the federation, and deals with the data that only it has.
+
+import type { OperationContext } from '../client/session.ts';
+import { handOverImages } from '../images/image-handover.ts';
+import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
+
+/** The namespaces whose primary zone it is. Releases without geo-replicated volumes have none. */
+async function namespacesWrittenIn({ client }: OperationContext, zone: string): Promise<string[]> {
+  const moves = await client.api.moves.list().catch((error: unknown) => {
+    if (!isNotFound(error) && !isForbidden(error)) throw error;
+    return [];
+  });
+  return moves.filter(({ status }) => status.primary === zone).map(({ metadata }) => metadata.name);
+}
+
+async function isResponding({ client }: OperationContext, zone: string): Promise<boolean> {
+  const zones = await client.api.zones.list();
+  return zones.some(
+    ({ metadata, status }) => metadata.name === zone && status.silentSince === undefined,
+  );
+}
+
+/** A primary zone that responds can still hand its volumes over without a loss, so only `leavesData` removes it. */
+export async function removeZone(
+  context: OperationContext,
+  zone: string,
+  leavesData: boolean,
+): Promise<void> {
+  const { client, terminal } = context;
+  const namespaces = await namespacesWrittenIn(context, zone);
+  const listed = namespaces.join(', ');
+  if (namespaces.length > 0 && !leavesData && (await isResponding(context, zone)))
+    throw refused(
+      `Zone ${zone} is the primary zone of ${listed}. Run \`skein evacuate ${zone}\`, and try again when \`skein move NAMESPACE\` shows another primary zone. To remove it with its data, add --leave-data.`,
+    );
+  await handOverImages(context, { zone }, leavesData);
+  const { zones } = (await client.api.zoneChanges.create({ spec: { remove: zone } })).status;
+  terminal.out(`${zone} removed, zones now: ${zones.join(', ')}\n`);
+  terminal.err('If the zone returns, its pods keep running, and it needs a new token to rejoin.\n');
+  if (namespaces.length > 0)
+    terminal.err(
+      `Warning: ${zone} was the primary zone of ${listed}. Pods with geo-replicated volumes run in no other zone until you fail over: skein zones lost ${zone}\n`,
+    );
+}
