@@ -55,7 +55,8 @@ export { isGeoVolume } from './objects/storage/geo-volumes.ts';
 export { BUILT_IN_TAR_IMAGE } from './objects/images/built-in-image.ts';
 export { holderPod } from './objects/storage/holder-pod.ts';
 export type { KindName, ObjectTypes, Stored } from './kinds/kinds.ts';
-export { lostClaimRemedy } from './objects/storage/lost-claims.ts';
+/** @public Released packages export `localClaims`. */
+export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';
 export { startWatchdog } from './peer/host/watchdog/watchdog.ts';
 export { namespaceOfImage } from './kinds/values/namespace-image.ts';
 export { PLACEMENT_FIELDS, type PlacementSpec } from './kinds/skein/placement-fields.ts';
@@ -74,7 +75,8 @@ export { isAuxiliaryClaim } from './objects/storage/volume-moves.ts';
 export { CLAIM_ZONES } from './objects/federation/claim-zones.ts';
 export { USEFUL_LIMIT_MS } from './objects/federation/writer-status.ts';
 export { moduleRemedyHere } from './node/storage/kernel-modules.ts';
-export type { Forecast } from './resources/protection/forecast.ts';
+/** @public Released packages export these. */
+export type { ClaimForecast, Forecast, WorkloadForecast } from './resources/protection/forecast.ts';
 export type { MoveSpec } from './resources/protection/move-request.ts';
 export type { VolumeMoveObject } from './resources/protection/move-resource.ts';
 export type { SurvivalReport, VolumeReport } from './resources/protection/report-resources.ts';
