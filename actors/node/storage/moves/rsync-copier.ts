@@ -126,6 +126,8 @@ async function sendChanges(path: string, withinMs: number, stream: Duplex): Prom
   if (stream.destroyed) kill();
   else child.stdout!.pipe(stream, { end: false });
   await ended;
+  // `find` may have finished before the signal reached it.
+  if (stream.destroyed) throw new SkeinError('unavailable', 'the stream of changed files was cut');
   stream.end(LIST_END);
 }
 
