@@ -74,7 +74,8 @@ describe('the tutorial of a Compose project', function () {
     await run('skein compose stop db; skein volumes export db-data db.tar.gz -n shop');
     await inVolume('rm PG_VERSION');
     await run('skein volumes import db-data db.tar.gz -n shop --replace');
-    assert.equal(await inVolume('cat PG_VERSION'), '15\n');
+    // Stderr has a note if the laptop's first peer is the lost machine.
+    await inVolume('test "$(cat PG_VERSION)" = 15');
   }
 
   it('shows the file of the example', () => {
