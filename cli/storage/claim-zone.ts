@@ -8,7 +8,7 @@ import { otherZoneOf } from './volume-reports.ts';
 import type { NamedClaim } from './claim-pods.ts';
 import { type StorageContext, undo } from './storage-context.ts';
 import { waitFor } from '../client/waiting.ts';
-import { CLAIM_ZONES } from '../../actors/index.ts';
+import { CLAIM_ZONES, type Stored } from '../../actors/index.ts';
 
 /** How long the home zone has to pass on an annotation. */
 const MIRROR_TIMEOUT_MS = 5_000;
@@ -74,3 +74,7 @@ export async function inZoneOfClaim<T>(
     await undo(client, () => chooseZone(client, claim, null));
   }
 }
+
+/** Whether the claim's geo-replicated volume is written in another zone than the one that returned the claim. */
+export const isInOtherZone = ({ status }: Stored<'PersistentVolumeClaim'>): boolean =>
+  status?.conditions?.some(({ type }) => type === 'skein.dev/OtherZone') === true;

@@ -24,6 +24,7 @@ import type { Collection } from '../client/api/collection.ts';
 import type { OperationContext } from '../client/session.ts';
 import { unlessUnavailable } from './volume-reports.ts';
 import { waitFor } from '../client/waiting.ts';
+import { isInOtherZone } from './claim-zone.ts';
 
 /**
  * Repeats `step`, also through an outage, until it returns nothing. Otherwise it says what is still missing, for the
@@ -63,6 +64,9 @@ const findInZone = <T>(
   name: string,
 ): Promise<T | undefined> => unlessUnavailable(collection.get(name, { isOfOwnZone: true }));
 
+const isSpreadIn = async (client: Client, namespace: string): Promise<boolean> =>
+  (await findInZone(client.api.placements(namespace), 'placement')) !== undefined;
+
 async function unlessExisting(creation: Promise<unknown>): Promise<void> {
   await creation.catch((error: unknown) => {
     if (!alreadyExists(error)) throw error;
@@ -89,7 +93,7 @@ async function remainsIn(
   options: UndeleteOptions,
 ): Promise<string | undefined> {
   const { namespace, name } = options;
-  const holders: ZoneClient[] = [];
+  const holders: (ZoneClient & { readonly isLeftOver: boolean })[] = [];
   for (const zone of zones) {
     const { client } = zone;
     if (isEnding(await findInZone(client.api.namespaces, namespace)))
@@ -97,9 +101,12 @@ async function remainsIn(
     const claim = await findInZone(client.api.persistentVolumeClaims(namespace), name);
     if (isEnding(claim))
       return `claim ${namespace}/${name} is still being deleted, because a pod uses it`;
-    if (claim !== undefined) holders.push(zone);
+    if (claim === undefined) continue;
+    // A zone that has left the namespace keeps the claim of its standby until it drops that standby.
+    const isLeftOver = isInOtherZone(claim) && !(await isSpreadIn(client, namespace));
+    holders.push({ ...zone, isLeftOver });
   }
-  for (const { client } of holders) {
+  for (const { client } of holders.filter(({ isLeftOver }) => !isLeftOver)) {
     const path = client.api.persistentVolumeClaims(namespace).path(name);
     if ((await findOriginal(client, path)) !== undefined) throw nameTaken(options);
   }
@@ -144,15 +151,13 @@ async function prepareNamespace(
     unlessExisting(client.api.namespaces.create({ metadata: { name: namespace } }));
   const hasNamespace = async (client: Client): Promise<boolean> =>
     (await findInZone(client.api.namespaces, namespace)) !== undefined;
-  const isSpreadIn = async (client: Client): Promise<boolean> =>
-    (await findInZone(client.api.placements(namespace), 'placement')) !== undefined;
   const { spreadOver } = copy.status.origin ?? {};
   if (isOwn || spreadOver === undefined) {
     if (!(await hasNamespace(holder))) await createNamespace(holder);
     if (!isOwn) terminal.err(`Use --zone ${copy.zone} to reach the claim.\n`);
     return holder;
   }
-  if (await isSpreadIn(holder)) return (await isSpreadIn(own)) ? own : holder;
+  if (await isSpreadIn(holder, namespace)) return (await isSpreadIn(own, namespace)) ? own : holder;
   if (await hasNamespace(own))
     throw refused(
       `Namespace ${namespace} is not spread to zone ${copy.zone}, which has the copy. Run \`skein spread ${namespace}\` first, or add --zone ${copy.zone} to get the claim in that zone alone.`,
@@ -163,7 +168,9 @@ async function prepareNamespace(
   const spread = { namespace, zones: spreadOver.length > 0 ? zones : undefined };
   printSpread(terminal, await spreadNamespace(context, spread));
   await until(async () =>
-    (await isSpreadIn(holder)) ? undefined : `zone ${copy.zone} lacks namespace ${namespace}`,
+    (await isSpreadIn(holder, namespace))
+      ? undefined
+      : `zone ${copy.zone} lacks namespace ${namespace}`,
   );
   return own;
 }

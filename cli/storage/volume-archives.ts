@@ -16,6 +16,7 @@ import { checkedStream, folderSource, isFolder } from './archive-sources.ts';
 import { refused } from '../shell/failure.ts';
 import { replaceFile } from '../../runtime/index.ts';
 import { withProgressBar } from '../output/progress-bar.ts';
+import { isInOtherZone } from './claim-zone.ts';
 
 const COMPRESSED = /\.t?gz$/;
 
@@ -37,9 +38,7 @@ async function targetOf(
     throw refused(
       `Claim ${claim} is being deleted, so no pod can mount it. Retry with a new claim.`,
     );
-  const conditions = found.status?.conditions ?? [];
-  const isInOtherZone = conditions.some(({ type }) => type === 'skein.dev/OtherZone');
-  if (isRead && found.spec?.volumeName === undefined && !isInOtherZone)
+  if (isRead && found.spec?.volumeName === undefined && !isInOtherZone(found))
     throw refused(`Claim ${claim} has no volume yet, so there is nothing to export.`);
   return { client, namespace, claim, interrupted: terminal.interrupted };
 }

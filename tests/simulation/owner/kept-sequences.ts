@@ -131,4 +131,10 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       'a report about the volumes of a deleted namespace lets two zones start its successor’s StatefulSet',
   },
+  {
+    sequence:
+      '120228 files pg goal machines=3,1,1: evacuate writer &; wait 10; open writer; failover @office &; evacuate paris @office; wait 10; open paris &; writers move @paris &; wait stop; spread aws,office; evacuate writer; wait 3; open writer @aws &; grow pg 2Mi; wait stop; move office @paris &; wait stop; start-over undelete @paris &; wait 10; move paris @paris',
+    found:
+      '`volumes undelete` is refused because a zone that has left still has its standby’s claim',
+  },
 ];
