@@ -10,6 +10,7 @@ import { delay, repeatUntilAborted } from './command-ports.ts';
 import { asFailure, CommandFailure, refused, isOutage } from '../shell/failure.ts';
 import { pathOf, type Resource } from './resources.ts';
 import { type ListOf, withQuery } from './api/collection.ts';
+import type { CommonSpec, CommonStatus } from './common-fields.ts';
 
 /** The fields that are read from any object. */
 export interface ApiObject {
@@ -33,8 +34,8 @@ export interface ApiObject {
       readonly controller?: boolean;
     }[];
   };
-  readonly spec?: Readonly<Record<string, unknown>>;
-  readonly status?: Readonly<Record<string, unknown>>;
+  readonly spec?: CommonSpec;
+  readonly status?: CommonStatus;
 }
 
 export type ApiList<T = ApiObject> = ListOf<T>;
@@ -195,7 +196,7 @@ export function deletionObstacle(object: ApiObject | undefined): string | undefi
     );
     return `It is held by the finalizer ${named.join(', ')}.`;
   }
-  const node = object?.spec?.['nodeName'];
+  const node = object?.spec?.nodeName;
   return typeof node === 'string'
     ? `Node ${node} has not stopped it yet. Its grace period ends at ${deletionTimestamp}; after that, \`skein why pod/${name}\` says why.`
     : 'Its content is still being deleted.';

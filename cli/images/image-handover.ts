@@ -2,7 +2,7 @@
 
 import type { ImageHandoverStatus } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
-import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
+import { isForbidden, refused, unlessMissing } from '../shell/failure.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
 import type { OperationContext } from '../client/session.ts';
 
@@ -22,9 +22,10 @@ export const requestImageHandover = (
   client: Client,
   spec: ImageOwner & { readonly timeoutSeconds?: number },
 ): Promise<ImageHandoverStatus | undefined> =>
-  client.api.imageHandovers.create({ spec }, { timeoutMs: RESPONSE_TIMEOUT_MS }).then(
-    ({ status }) => status,
-    (error: unknown) => (isNotFound(error) ? undefined : Promise.reject(error as Error)),
+  unlessMissing(
+    client.api.imageHandovers
+      .create({ spec }, { timeoutMs: RESPONSE_TIMEOUT_MS })
+      .then(({ status }) => status),
   );
 
 /** Refuses if an image would be lost. With `isForced`, it does not wait for transfers, and only warns. */

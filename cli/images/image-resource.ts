@@ -1,7 +1,7 @@
 // Chooses the API resource for loaded images: that of the zone, or for a user without that right, that of a namespace.
 
 import type { Client } from '../client/client.ts';
-import { asFailure, isForbidden, isNotFound, refused } from '../shell/failure.ts';
+import { asFailure, isForbidden, refused, isUnavailable } from '../shell/failure.ts';
 import type { Api } from '../client/api/api.ts';
 import type { LoadedImageList } from '../client/api/image-resources.ts';
 import type { RequestOptions } from '../client/api/collection.ts';
@@ -24,9 +24,6 @@ const resourceOf = (images: Api['loadedImages'], options: RequestOptions = {}): 
 /** Each zone has its own loaded images, also for a spread namespace. */
 const imagesOfNamespace = ({ api }: Client, namespace: string): ImageResource =>
   resourceOf(api.namespaceImages(namespace), { isOfOwnZone: true });
-
-/** A peer of release 0.3 or earlier lacks the resource. */
-const isUnavailable = (error: unknown): boolean => isForbidden(error) || isNotFound(error);
 
 /** Runs `work` with the zone's images, and if that is forbidden, again with those of the namespace. */
 export async function withImageResource<T>(

@@ -6,7 +6,7 @@ import type { Client } from '../client/client.ts';
 import { listEverywhere } from '../client/own-namespaces.ts';
 import type { Session } from '../client/session.ts';
 import type { ApiObject } from '../client/watch.ts';
-import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
+import { isNotFound, refused, unlessUnavailable } from '../shell/failure.ts';
 import { collectionOf } from '../client/any-kind.ts';
 
 /** A pod comes first, because a bare name means a pod in kubectl. */
@@ -23,12 +23,8 @@ async function listVisible(
   const query = { fieldSelector: name && `metadata.name=${name}` };
   const list = (within: string): Promise<readonly ApiObject[]> =>
     collectionOf(session.client, resource, within).list({ query });
-  try {
-    return namespace === '' ? (await listEverywhere(session, list)).items : await list(namespace);
-  } catch (error) {
-    if (isForbidden(error) || isNotFound(error)) return [];
-    throw error;
-  }
+  if (namespace !== '') return (await unlessUnavailable(list(namespace))) ?? [];
+  return (await unlessUnavailable(listEverywhere(session, list)))?.items ?? [];
 }
 
 export interface NamedObject {

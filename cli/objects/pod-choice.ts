@@ -6,6 +6,7 @@ import type { ApiObject } from '../client/watch.ts';
 import { elsewhereText, findNamed } from './bare-names.ts';
 import type { Stored } from '../../actors/index.ts';
 import { collectionOf } from '../client/any-kind.ts';
+import { hasCondition } from '../client/common-fields.ts';
 
 interface Expression {
   readonly key: string;
@@ -48,10 +49,7 @@ export function podSelectorOf(object: ApiObject): string | undefined {
 
 type StoredPod = Stored<'Pod'>;
 
-const isReady = ({ status }: StoredPod): boolean =>
-  status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True') ===
-  true;
-
+const isReady = (pod: StoredPod): boolean => hasCondition(pod, 'Ready');
 const isLeaving = ({ metadata }: StoredPod): boolean => metadata.deletionTimestamp !== undefined;
 
 /** Sorts pods by usefulness: pods that are ready and not being deleted come first. */

@@ -52,6 +52,20 @@ export const isNotFound = (error: unknown): boolean =>
 export const isForbidden = (error: unknown): boolean =>
   error instanceof CommandFailure && error.status?.code === 403;
 
+/** Peers of earlier releases lack newer resources, and roles that were written for them do not allow any. */
+export const isUnavailable = (error: unknown): boolean => isNotFound(error) || isForbidden(error);
+
+const unless =
+  (isExpected: (error: unknown) => boolean) =>
+  <T>(request: Promise<T>): Promise<T | undefined> =>
+    request.catch((error: unknown) => {
+      if (!isExpected(error)) throw error;
+      return undefined;
+    });
+
+export const unlessMissing: <T>(request: Promise<T>) => Promise<T | undefined> = unless(isNotFound);
+export const unlessUnavailable: typeof unlessMissing = unless(isUnavailable);
+
 export const isConflict = (error: unknown): boolean =>
   error instanceof CommandFailure &&
   error.status?.code === 409 &&

@@ -1,9 +1,9 @@
 // Finds claims whose data lies on one node only, to warn before that node is drained.
 
 import type { Client } from '../client/client.ts';
-import { unlessUnavailable, volumeReports } from './volume-reports.ts';
+import { volumeReports } from './volume-reports.ts';
 import type { Stored } from '../../actors/index.ts';
-import { isForbidden } from '../shell/failure.ts';
+import { isForbidden, unlessUnavailable } from '../shell/failure.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
 

@@ -1,10 +1,10 @@
 // Restores objects from a backup into a running cluster, and fills each claim before the workloads that follow it.
 
-import { pathOf, type Resource, fullName } from '../client/resources.ts';
+import { type Resource, fullName } from '../client/resources.ts';
 import { hasData, fileOf, fillClaim, warnIfTorn } from './claim-data.ts';
 import type { ApiObject } from '../client/watch.ts';
 import type { Client } from '../client/client.ts';
-import { CommandFailure, EXIT, asFailure, isNotFound, refused } from '../shell/failure.ts';
+import { CommandFailure, EXIT, asFailure, refused } from '../shell/failure.ts';
 import type { NamedClaim } from './claim-pods.ts';
 import { type StorageContext, UNDO_TIMEOUT_MS } from './storage-context.ts';
 import { claimsBeside } from './claim-groups.ts';
@@ -14,6 +14,7 @@ import { goodCopyText } from './claim-copies.ts';
 import { inZoneOfClaim } from './claim-zone.ts';
 import { podsWith } from './claim-holder.ts';
 import { withPendingRestore, isRestorePending } from '../../actors/index.ts';
+import { collectionOf } from '../client/any-kind.ts';
 
 const LEFT = 'already exists, left unchanged';
 const RESTORED = 'restored';
@@ -155,11 +156,8 @@ async function tryToRestore(
   hasFiles: boolean,
 ): Promise<string> {
   const { name = '', namespace = '' } = object.metadata ?? {};
-  const path = pathOf(resource, namespace, name);
-  const found = await client.json<ApiObject>({ path }).catch((error: unknown) => {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  });
+  const { find, path } = collectionOf(client, resource, namespace);
+  const found = await find(name);
   if (found?.metadata?.deletionTimestamp !== undefined) {
     throw refused('it is still being deleted. Retry once it is gone.');
   }
@@ -170,11 +168,11 @@ async function tryToRestore(
     return 'already exists, restoring its data';
   }
   if (!isDryRun && found === undefined) {
-    await writeBack(client, 'POST', pathOf(resource, namespace), object);
+    await writeBack(client, 'POST', path(), object);
   } else if (!isDryRun) {
     const resourceVersion = found?.metadata?.resourceVersion;
     const body = { ...object, metadata: { ...object.metadata, resourceVersion } };
-    await writeBack(client, 'PUT', path, body);
+    await writeBack(client, 'PUT', path(name), body);
   }
   return found === undefined ? RESTORED : 'overwritten';
 }

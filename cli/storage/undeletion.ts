@@ -7,7 +7,13 @@
 import { CLAIM_ZONES, type VolumeUndeletion, type Stored } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { findOriginal } from '../client/zones/original-object.ts';
-import { alreadyExists, asFailure, isOutage, refused } from '../shell/failure.ts';
+import {
+  alreadyExists,
+  asFailure,
+  isOutage,
+  refused,
+  unlessUnavailable,
+} from '../shell/failure.ts';
 import {
   copyText,
   isCopyOf,
@@ -22,7 +28,6 @@ import type { UndeleteOptions } from './undeletion-plan.ts';
 import { printSpread, spreadNamespace } from '../zones/spreading.ts';
 import type { Collection } from '../client/api/collection.ts';
 import type { OperationContext } from '../client/session.ts';
-import { unlessUnavailable } from './volume-reports.ts';
 import { waitFor } from '../client/waiting.ts';
 import { isInOtherZone } from './claim-zone.ts';
 

@@ -3,9 +3,9 @@
 import type { MoveSpec, VolumeMoveObject } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { binaryBytesText } from '../output/amounts.ts';
-import { refused } from '../shell/failure.ts';
+import { refused, unlessUnavailable } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import { unlessUnavailable, volumeReports, clientForClaim } from './volume-reports.ts';
+import { volumeReports, clientForClaim } from './volume-reports.ts';
 import type { NamedClaim } from './claim-pods.ts';
 import type { OperationContext } from '../client/session.ts';
 import { type StorageContext, withOwnNotes } from './storage-context.ts';

@@ -3,7 +3,7 @@
 import type { VolumeReport } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import type { Session } from '../client/session.ts';
-import { isForbidden, isNotFound } from '../shell/failure.ts';
+import { unlessUnavailable } from '../shell/failure.ts';
 
 /** Of all namespaces for ''. */
 export const volumeReports = (
@@ -11,12 +11,6 @@ export const volumeReports = (
   namespace: string,
 ): Promise<readonly VolumeReport[]> =>
   client.api.volumeReports(namespace).list({ isOfOwnZone: true });
-
-/** Peers of earlier releases have no such resources, and roles that were written for them do not allow any. */
-export const unlessUnavailable = <T>(request: Promise<T>): Promise<T | undefined> =>
-  request.catch((error: unknown) =>
-    isNotFound(error) || isForbidden(error) ? undefined : Promise.reject(error as Error),
-  );
 
 /** The other zone in which pods use the claim; undefined if that is this one, or unknown. */
 export async function otherZoneOf(

@@ -6,7 +6,7 @@ import type { Forecast, ZoneObject } from '../../actors/index.ts';
 import type { OperationContext } from '../client/session.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { acceptEmptyText, moveText } from './move-text.ts';
-import { asFailure, isConflict, isNotFound, refused } from '../shell/failure.ts';
+import { asFailure, isConflict, isNotFound, refused, unlessMissing } from '../shell/failure.ts';
 import { awaitWorkloads, followMove, requestMove } from './moves.ts';
 import { confirmUnless } from '../shell/confirmation.ts';
 import { fetchForecast } from '../output/forecast-text.ts';
@@ -109,7 +109,10 @@ async function confirmLoss(
 }
 
 /** The removal of a home zone is refused until its lease has expired. */
-async function removeZone({ client, terminal }: OperationContext, zone: string): Promise<void> {
+async function removeAfterLease(
+  { client, terminal }: OperationContext,
+  zone: string,
+): Promise<void> {
   const findObstacle = async (): Promise<string | undefined> => {
     try {
       await client.api.zoneChanges.create({ spec: { remove: zone } });
@@ -186,10 +189,8 @@ export async function giveUpZone(
     throw refused(
       `Zone ${zone} responds, so it is not lost. To take it out of service, run \`skein evacuate ${zone}\`; if it has no quorum, run \`skein recover\` on one of its peers.`,
     );
-  const forecast = (): Promise<Pick<Forecast, 'workloads' | 'claims'>> =>
-    fetchForecast(client, 'zone', zone).catch((error: unknown) =>
-      isNotFound(error) ? { workloads: [], claims: [] } : Promise.reject(error as Error),
-    );
+  const forecast = async (): Promise<Pick<Forecast, 'workloads' | 'claims'>> =>
+    (await unlessMissing(fetchForecast(client, 'zone', zone))) ?? { workloads: [], claims: [] };
   const voters = zones.filter(({ status }) => status.votes);
   const needsRecovery = voters.filter((other) => !isSilent(other)).length <= voters.length / 2;
   const bypassed = voters.filter((other) => isSilent(other) && other !== lost).map(nameOf);
@@ -209,7 +210,7 @@ export async function giveUpZone(
   for (const move of started) await followMove(context, move);
   const stopped = await forecast();
   await handOverImages(context, { zone }, true);
-  if (lost !== undefined) await removeZone(context, zone);
+  if (lost !== undefined) await removeAfterLease(context, zone);
   terminal.out(`${zone} is removed.\n`);
 
   const remaining = zones.filter((other) => !isSilent(other));

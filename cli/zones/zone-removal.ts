@@ -2,14 +2,11 @@
 
 import type { OperationContext } from '../client/session.ts';
 import { handOverImages } from '../images/image-handover.ts';
-import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
+import { refused, unlessUnavailable } from '../shell/failure.ts';
 
 /** The namespaces whose primary zone it is. Releases without geo-replicated volumes have none. */
 async function namespacesWrittenIn({ client }: OperationContext, zone: string): Promise<string[]> {
-  const moves = await client.api.moves.list().catch((error: unknown) => {
-    if (!isNotFound(error) && !isForbidden(error)) throw error;
-    return [];
-  });
+  const moves = (await unlessUnavailable(client.api.moves.list())) ?? [];
   return moves.filter(({ status }) => status.primary === zone).map(({ metadata }) => metadata.name);
 }
 

@@ -11,7 +11,6 @@ import type { OperationContext } from '../../client/session.ts';
 import { waitFor } from '../../client/waiting.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
-const NAME = 'authority rotate';
 const POLL_INTERVAL_MS = 500;
 /** After this time, the command says which peers it waits for. */
 const QUIET_MS = 10_000;
@@ -58,7 +57,7 @@ const awaitStep = (
   );
 
 export const authorityRotateCommand: Command = {
-  name: NAME,
+  name: 'authority rotate',
   summary: 'Replace the keys that sign certificates and tokens',
   usage: '[--finish]',
   flags: {

@@ -9,7 +9,6 @@ import { readInputBytes, type Terminal } from '../../shell/terminal.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 import { requireAccessApi } from '../revocation.ts';
 
-const NAME = 'user oidc';
 const KIND = 'AuthenticationConfiguration';
 const VERSION = 'apiserver.config.k8s.io/v1';
 const FILE_LIMIT_BYTES = 1024 * 1024;
@@ -29,7 +28,7 @@ async function readSpec(file: string, terminal: Terminal): Promise<object> {
 }
 
 export const userOidcCommand: Command = {
-  name: NAME,
+  name: 'user oidc',
   summary: 'Show or set the OIDC providers whose users may sign in',
   usage: '',
   flags: {

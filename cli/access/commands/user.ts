@@ -11,7 +11,6 @@ import { warnOfPendingZones, requireAccessApi, revoke } from '../revocation.ts';
 import type { Invitation, UserObject } from '../../../actors/index.ts';
 import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
 
-const INVITE = 'user invite';
 const ROLES = ['view', 'edit', 'admin'];
 
 const DESCRIBE = '`skein describe ingress skein-dashboard -n kube-system`';
@@ -90,7 +89,7 @@ function consequencesOf({ spec, status }: Invitation): readonly string[] {
 }
 
 export const userInviteCommand: Command = {
-  name: INVITE,
+  name: 'user invite',
   summary: 'Print a single-use link with which a person signs in; without a name, one for yourself',
   usage: '[NAME]',
   flags: {

@@ -1,7 +1,10 @@
 // The typed requests for the objects of one resource.
 
-import { isNotFound } from '../../shell/failure.ts';
 import type { Request } from '../api-transport.ts';
+import { unlessMissing } from '../../shell/failure.ts';
+
+export const JSON_PATCH = 'application/json-patch+json';
+export const APPLY_PATCH = 'application/apply-patch+yaml';
 
 export type SendJson = <T>(request: Request) => Promise<T>;
 
@@ -33,7 +36,7 @@ export interface RequestOptions extends Pick<
 > {
   /** Such as `labelSelector` or `dryRun`. */
   readonly query?: Query;
-  readonly subresource?: string;
+  readonly subresource?: string | undefined;
 }
 
 export interface DeleteOptions extends RequestOptions {
@@ -63,6 +66,13 @@ export interface Collection<
   readonly create: <Created = T>(object: New, options?: RequestOptions) => Promise<Created>;
   /** A JSON merge patch. */
   readonly patch: (name: string, patch: Fields<T>, options?: RequestOptions) => Promise<T>;
+  /** A patch in another format, which `contentType` names. */
+  readonly patchAs: (
+    contentType: string,
+    name: string,
+    patch: object,
+    options?: RequestOptions,
+  ) => Promise<T>;
   /** Server-side apply, which takes the fields over from other managers. */
   readonly apply: (name: string, fields: Fields<T>, options?: RequestOptions) => Promise<T>;
   readonly delete: <Deleted = T>(name: string, options?: DeleteOptions) => Promise<Deleted>;
@@ -75,11 +85,6 @@ export function withQuery(path: string, query: Query): string {
   const texts = pairs.map(([key, value]): [string, string] => [key, String(value)]);
   const text = new URLSearchParams(texts).toString();
   return text === '' ? path : `${path}?${text}`;
-}
-
-function ignoreNotFound(error: unknown): undefined {
-  if (!isNotFound(error)) throw error;
-  return undefined;
 }
 
 /** An empty namespace means all namespaces, or a resource without them. */
@@ -106,36 +111,33 @@ export function createCollection<T, New = Fields<T>, List extends ListOf<T> = Li
   };
   const remove = <Deleted>(name: string, options?: DeleteOptions): Promise<Deleted> =>
     request(name, options, { method: 'DELETE' });
+  const patchAs = (
+    contentType: string,
+    name: string,
+    body: unknown,
+    options?: RequestOptions,
+  ): Promise<T> => request(name, options, { method: 'PATCH', contentType, body });
   return {
     apiVersion,
     kind,
     plural,
     path,
     get: (name, options) => request(name, options),
-    find: (name, options) => request<T>(name, options).catch(ignoreNotFound),
+    find: (name, options) => unlessMissing(request<T>(name, options)),
     list: async (options) => (await request<List>(undefined, options)).items,
     listing: (options) => request(undefined, options),
     create: (object, options) =>
       request(undefined, options, { method: 'POST', body: { apiVersion, kind, ...object } }),
-    patch: (name, body, options) =>
-      request(name, options, {
-        method: 'PATCH',
-        contentType: 'application/merge-patch+json',
-        body,
-      }),
+    patch: (name, body, options) => patchAs('application/merge-patch+json', name, body, options),
+    patchAs,
     apply: (name, fields, options) => {
       const { metadata } = fields as { readonly metadata?: object };
       const body = { apiVersion, kind, ...fields, metadata: { ...metadata, name } };
       const query = { fieldManager: 'skein', force: true, ...options?.query };
-      return request(
-        name,
-        { ...options, query },
-        { method: 'PATCH', contentType: 'application/apply-patch+yaml', body },
-      );
+      return patchAs(APPLY_PATCH, name, body, { ...options, query });
     },
     delete: remove,
-    deleteIfPresent: async (name, options) =>
-      void (await remove(name, options).catch(ignoreNotFound)),
+    deleteIfPresent: async (name, options) => void (await unlessMissing(remove(name, options))),
   };
 }
 

@@ -3,7 +3,12 @@
 import { hasReason } from '../../../runtime/index.ts';
 import type { Client } from '../client.ts';
 import type { ApiObject } from '../watch.ts';
-import { CommandFailure, isForbidden, isNotFound, unreachablePeer } from '../../shell/failure.ts';
+import {
+  CommandFailure,
+  isForbidden,
+  unreachablePeer,
+  unlessMissing,
+} from '../../shell/failure.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 import type { ZoneObject } from '../../../actors/index.ts';
 
@@ -36,12 +41,7 @@ export interface KnownZone {
 
 /** The zones that the peer knows. Empty if the peer's version has no federation. */
 export async function knownZones(client: Client): Promise<readonly KnownZone[]> {
-  try {
-    return await client.api.zones.list();
-  } catch (error) {
-    if (isNotFound(error)) return [];
-    throw error;
-  }
+  return (await unlessMissing(client.api.zones.list())) ?? [];
 }
 
 /** The zone of the peer that lists them. While it is evacuated, its state hides that, but it has no server name. */

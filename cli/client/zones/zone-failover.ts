@@ -3,7 +3,7 @@
 import { createClient, type Client, type Request, withApi } from '../client.ts';
 import type { CommandPorts } from '../command-ports.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
-import { asFailure, EXIT, isForbidden, isNotFound, unreachablePeer } from '../../shell/failure.ts';
+import { asFailure, EXIT, unreachablePeer, isUnavailable } from '../../shell/failure.ts';
 import type { CommandFailure } from '../../shell/failure.ts';
 import { zoneOfServerName } from './zone-choice.ts';
 
@@ -66,7 +66,7 @@ export function spreadWritesOnly(client: Client, lost: string, zone: string): Cl
       if (namespace !== undefined)
         return void (await client.api.placements(decodeURIComponent(namespace)).get('placement'));
     } catch (error) {
-      if (!isNotFound(error) && !isForbidden(error)) throw error;
+      if (!isUnavailable(error)) throw error;
     }
     throw unreachablePeer(
       `Nothing was changed: zone ${lost} cannot be reached, and this write is not to a spread namespace. ` +

@@ -33,7 +33,7 @@ const serviceCommand = (
     return withWorkloads({ objects, terminal }, inferredFrom, async (context, workloads) => {
       for (const key of verb === 'stop' ? keys.toReversed() : keys) {
         const workload = workloads.find((deployed) => serviceNameOf(deployed) === objectName(key));
-        if (workload?.spec?.['replicas'] === 0 && !isStopped(workload))
+        if (workload?.spec?.replicas === 0 && !isStopped(workload))
           terminal.out(`${key} is scaled to 0 replicas\n`);
         else if (workload !== undefined)
           terminal.out(`${key} ${await work(invocation, { context, key, workload })}\n`);

@@ -24,8 +24,6 @@ import { undeployProject } from '../deploy/undeploy-project.ts';
 import { unneeded } from '../service-flags.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
-const DEPLOY = 'deploy';
-const UNDEPLOY = 'undeploy';
 const PULL_POLICIES = ['always', 'missing', 'never'];
 
 async function printManifests(invocation: Invocation, format: string): Promise<void> {
@@ -107,7 +105,7 @@ async function undeploy(invocation: Invocation, deletesVolumes: boolean): Promis
 }
 
 const deployCommand: Command = {
-  name: DEPLOY,
+  name: 'deploy',
   summary: 'Build and run the Compose project in this folder, and print its URLs',
   usage: '[SERVICE…]',
   flags: {
@@ -144,7 +142,7 @@ const deployCommand: Command = {
 const deleteVolumesFlag = { help: 'also delete the volumes; their data goes to the trash' };
 
 const undeployCommand: Command = {
-  name: UNDEPLOY,
+  name: 'undeploy',
   summary: 'Remove the services of a Compose project, and keep its volumes',
   usage: '',
   flags: {

@@ -42,7 +42,7 @@ async function spreadProject(
 ): Promise<void> {
   if (app.zones.length === 0) return;
   const placement = await objects.get('Placement', 'placement');
-  if (String(placement?.spec?.['zones']) === String(app.zones)) return;
+  if (String(placement?.spec?.zones) === String(app.zones)) return;
   const { client } = objects;
   await spreadNamespace({ client, terminal }, { namespace: app.namespace, zones: app.zones })
     .then((outcome) => printSpread(terminal, outcome))

@@ -68,7 +68,7 @@ export function helperOutcomeOf({ status }: Pod, ageMs: number): HelperOutcome |
 
 /** In a spread namespace, a pod that names its machine must be created in the zone of that machine. */
 async function inZoneOfMachine(objects: ProjectObjects, pod: KubeObject): Promise<KubeObject> {
-  const nodeName = pod.spec?.['nodeName'];
+  const nodeName = pod.spec?.nodeName;
   if (nodeName === undefined) return pod;
   const neighbour = (await objects.list<Pod>('Pod')).find(
     ({ spec }) => spec?.nodeName === nodeName,

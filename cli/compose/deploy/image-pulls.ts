@@ -43,7 +43,7 @@ export function plannedPulls(
     const live = plan.live.get(idOf(workload));
     if (
       (live !== undefined && imageOf(live) === imageOf(workload)) ||
-      workload.spec?.['replicas'] === 0
+      workload.spec?.replicas === 0
     )
       return [];
     const own = serving.filter(({ metadata }) => metadata?.labels?.[SERVICE_LABEL] === name);

@@ -37,7 +37,7 @@ export function placementProbe(
 ): KubeObject | undefined {
   const { workload } = service;
   const before = live.get(idOf(workload));
-  if (before?.kind !== 'Deployment' || !before.status?.['readyReplicas'] || !stopsFirst(workload))
+  if (before?.kind !== 'Deployment' || !before.status?.readyReplicas || !stopsFirst(workload))
     return undefined;
   const old = templateOf(before).spec!;
   const next = templateOf(workload).spec!;

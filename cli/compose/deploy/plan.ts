@@ -108,7 +108,7 @@ function aspectsOf(workload: KubeObject): Readonly<Record<string, unknown>> {
     ports,
     healthcheck: readinessProbe?.exec && readinessProbe,
     resources,
-    replicas: workload.spec?.['replicas'],
+    replicas: workload.spec?.replicas,
   };
 }
 
@@ -137,9 +137,7 @@ function updateText(plan: Plan, service: AppService, gone: readonly KubeObject[]
     ...(isUnexplained ? ['settings'] : []),
     ...others.flatMap(({ kind }) => ASPECTS[kind] ?? []),
   ]);
-  const { type } = (workload.spec?.['strategy'] ?? {}) as {
-    readonly type?: string;
-  };
+  const { type } = workload.spec?.strategy ?? {};
   const text = [...aspects].join(', ') || 'settings';
   if (isReplaced && type === 'Recreate') return `${text}; it stops before the new version starts`;
   return isUnexplained ? `${text}; it restarts` : text;

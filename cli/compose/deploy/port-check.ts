@@ -2,7 +2,7 @@
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
-import { isForbidden, isNotFound, refused } from '../../shell/failure.ts';
+import { refused, unlessUnavailable } from '../../shell/failure.ts';
 import type { Application, KubeObject } from '../translate/context.ts';
 import { objectName, PROJECT_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
@@ -75,12 +75,12 @@ export async function checkPorts(
   plan: Plan,
 ): Promise<void> {
   if (app.services.every(({ routes }) => routes.flatMap(portsOf).length === 0)) return;
-  const found = await Promise.all([
-    api.networks.get(ZONE_SETTINGS),
-    api.services('').list(),
-    api.ingresses('').list(),
-  ]).catch((error: unknown) =>
-    isForbidden(error) || isNotFound(error) ? undefined : Promise.reject(error as Error),
+  const found = await unlessUnavailable(
+    Promise.all([
+      api.networks.get(ZONE_SETTINGS),
+      api.services('').list(),
+      api.ingresses('').list(),
+    ]),
   );
   if (found === undefined) return;
   const [{ spec }, services, ingresses] = found;

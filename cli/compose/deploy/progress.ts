@@ -3,6 +3,7 @@
 import type { KubeObject } from '../translate/context.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { rolloutProgress, type RolledKind } from '../../workloads/rollout/rollout-progress.ts';
+import { hasCondition } from '../../client/common-fields.ts';
 
 /** The third restart comes after 30 s, which lets a program outlast the start of its database. */
 const RESTARTS_LIMIT = 3;
@@ -16,19 +17,8 @@ export type Progress =
   | { readonly state: 'pending' | 'started' | 'ready' }
   | { readonly state: 'failed'; readonly reason: string };
 
-interface Condition {
-  readonly type: string;
-  readonly status: string;
-  readonly reason?: string;
-}
-
-const isTrue = (conditions: unknown, type: string): boolean =>
-  ((conditions ?? []) as readonly Condition[]).some(
-    (one) => one.type === type && one.status === 'True',
-  );
-
-export const hasFailed = ({ kind, status }: KubeObject): boolean =>
-  kind === 'Job' && isTrue(status?.['conditions'], 'Failed');
+export const hasFailed = (workload: KubeObject): boolean =>
+  workload.kind === 'Job' && hasCondition(workload, 'Failed');
 
 const isRunning = ({ status }: Pod): boolean =>
   status?.containerStatuses?.[0]?.state?.running !== undefined;
@@ -60,18 +50,18 @@ export function podFailure({ status }: Pod, areDependenciesReady = true): string
 
 export function isComplete(workload: KubeObject): boolean {
   const { kind, status, metadata } = workload;
-  if (kind === 'Job') return isTrue(status?.['conditions'], 'Complete');
+  if (kind === 'Job') return hasCondition(workload, 'Complete');
   // A missed progress deadline may be that of the previous revision, and the deployment has its own timeout.
   const current = { ...workload, status: { ...status, conditions: [] } };
   return rolloutProgress(kind as RolledKind, current, metadata.name) === undefined;
 }
 
-export function progressOf(observation: Observation): Progress {
+export function assessProgress(observation: Observation): Progress {
   const { workload, pods, stateAgeMs, areDependenciesReady, readyTimeoutMs } = observation;
   if (isComplete(workload)) return { state: 'ready' };
   if (hasFailed(workload)) return { state: 'failed', reason: 'it exited with an error' };
   const live = pods.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
-  const unready = live.filter(({ status }) => !isTrue(status?.conditions, 'Ready'));
+  const unready = live.filter((pod) => !hasCondition(pod, 'Ready'));
   const [reason] = unready.flatMap((pod) => podFailure(pod, areDependenciesReady) ?? []);
   if (reason !== undefined) return { state: 'failed', reason };
   const state = live.some((pod) => pod.status?.phase === 'Running') ? 'started' : 'pending';
@@ -80,7 +70,7 @@ export function progressOf(observation: Observation): Progress {
   // Pod Security or a quota refuses the pods. The workload's Events say which.
   if (
     live.length === 0 &&
-    isTrue(workload.status?.['conditions'], 'ReplicaFailure') &&
+    hasCondition(workload, 'ReplicaFailure') &&
     stateAgeMs > UNSCHEDULABLE_TIMEOUT_MS
   )
     return { state: 'failed', reason: 'its pods are refused' };
@@ -96,9 +86,6 @@ export function progressOf(observation: Observation): Progress {
 /** Changes whenever a pod is added, starts or becomes ready. The timeouts count from the last such change. */
 export const milestoneOf = (pods: readonly Pod[]): string =>
   pods
-    .map(
-      ({ metadata, status }) =>
-        `${metadata?.name} ${status?.phase} ${isTrue(status?.conditions, 'Ready')}`,
-    )
+    .map((pod) => `${pod.metadata?.name} ${pod.status?.phase} ${hasCondition(pod, 'Ready')}`)
     .sort()
     .join();

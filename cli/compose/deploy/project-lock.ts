@@ -111,7 +111,7 @@ export async function withProjectLock<Result>(
   const write = async (spec: Lease['spec']): Promise<void> => {
     const startMs = clock.monotonicMs();
     const current = await objects.get('Lease', leaseName(project));
-    isLost ||= current?.spec?.['holderIdentity'] !== holder;
+    isLost ||= current?.spec?.holderIdentity !== holder;
     if (current === undefined || isLost) return;
     if (spec === undefined && origin === undefined) return objects.remove(current);
     const annotations = {

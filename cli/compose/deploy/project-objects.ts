@@ -4,16 +4,17 @@ import { applyManifest, type Outcome } from '../../objects/apply/apply-manifest.
 import { manifestsOf } from '../../objects/apply/manifests.ts';
 import { LAST_APPLIED } from '../../objects/apply/takeover.ts';
 import type { Client, Request } from '../../client/client.ts';
-import { pathOf, type Resource } from '../../client/resources.ts';
+import type { Resource } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
-import type { ApiList } from '../../client/watch.ts';
-import { alreadyExists, asFailure, CommandFailure, isNotFound } from '../../shell/failure.ts';
+import { alreadyExists, asFailure, CommandFailure } from '../../shell/failure.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { RECORD_LABEL, selectorOf } from '../translate/names.ts';
 import { throughOutage } from '../../client/waiting.ts';
-import { withQuery } from '../../client/api/collection.ts';
 import { type Api, createApi } from '../../client/api/api.ts';
 import type { Terminal } from '../../shell/terminal.ts';
+import type { ApiObject } from '../../client/watch.ts';
+import type { Collection } from '../../client/api/collection.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 /** The kinds that the translation produces, in the order in which they are removed. */
 const OWNED_KINDS = [
@@ -76,18 +77,16 @@ export async function openProject(
   const resourceOf = (kind: string): Resource => resources.named(kind);
   const send = <T>(request: Request): Promise<T> =>
     throughOutage(client, interrupted, () => client.json<T>(request));
-  const orMissing = (error: unknown): undefined => {
-    if (!isNotFound(error)) throw error;
-  };
+  const collection = (kind: string): Collection<ApiObject, object> =>
+    collectionOf({ json: send }, resourceOf(kind), namespace);
   const list = async <T>(
     kind: string,
     labels: Readonly<Record<string, string>> = {},
   ): Promise<readonly T[]> => {
     const pairs = Object.entries({ ...selectorOf(project), ...labels });
     const labelSelector = pairs.map((pair) => pair.join('=')).join();
-    const path = withQuery(pathOf(resourceOf(kind), namespace), { labelSelector });
-    const { items } = await send<ApiList<T>>({ path });
-    return items.map((item) => ({ ...item, kind }));
+    const items = await collection(kind).list({ query: { labelSelector } });
+    return items.map((item) => ({ ...item, kind }) as T);
   };
   return {
     client,
@@ -99,8 +98,7 @@ export async function openProject(
       (await Promise.all(OWNED_KINDS.map((kind) => list<KubeObject>(kind))))
         .flat()
         .filter(({ metadata }) => metadata.labels?.[RECORD_LABEL] === undefined),
-    get: <T>(kind: string, name: string) =>
-      send<T>({ path: pathOf(resourceOf(kind), namespace, name) }).catch(orMissing),
+    get: <T>(kind: string, name: string) => collection(kind).find(name) as Promise<T | undefined>,
     apply: async (object, isDryRun = false) => {
       const name = `${object.kind} ${object.metadata.name}`;
       const placed = {
@@ -118,36 +116,24 @@ export async function openProject(
       }
     },
     create: async (body) => {
-      const request = {
-        method: 'POST',
-        path: pathOf(resourceOf(body.kind), namespace),
-        body,
-        isQuiet: true,
-      };
+      const { create } = collectionOf(client, resourceOf(body.kind), namespace);
       await throughOutage(client, interrupted, (isRepeat) =>
-        client.json(request).catch((error: unknown) => {
+        create(body, { isQuiet: true }).catch((error: unknown) => {
           // The earlier attempt has created it.
           if (!isRepeat || !alreadyExists(error)) throw error;
         }),
       );
     },
     replace: async (body) => {
-      await send({
-        method: 'PUT',
-        path: pathOf(resourceOf(body.kind), namespace, body.metadata.name),
-        body,
-        isQuiet: true,
-      });
+      const path = collection(body.kind).path(body.metadata.name);
+      await send({ method: 'PUT', path, body, isQuiet: true });
     },
-    patch: async ({ kind, metadata }, body) => {
-      const path = pathOf(resourceOf(kind), namespace, metadata.name);
-      await send({ method: 'PATCH', path, body, contentType: 'application/merge-patch+json' });
-    },
-    remove: async ({ kind, metadata }) => {
-      const path = pathOf(resourceOf(kind), namespace, metadata.name);
-      // The default for a Job would leave its pods behind.
-      const body = { propagationPolicy: 'Background' };
-      await send({ method: 'DELETE', path, body }).catch(orMissing);
-    },
+    patch: async ({ kind, metadata }, body) =>
+      void (await collection(kind).patch(metadata.name, body)),
+    // The default for a Job would leave its pods behind.
+    remove: ({ kind, metadata }) =>
+      collection(kind).deleteIfPresent(metadata.name, {
+        body: { propagationPolicy: 'Background' },
+      }),
   };
 }

@@ -7,8 +7,8 @@ import {
   survivalOf,
   protectNamespace,
 } from '../../storage/protect-namespace.ts';
-import { refused } from '../../shell/failure.ts';
-import { unlessUnavailable, volumeReports } from '../../storage/volume-reports.ts';
+import { refused, unlessUnavailable } from '../../shell/failure.ts';
+import { volumeReports } from '../../storage/volume-reports.ts';
 import type { Application } from '../translate/context.ts';
 import type { ProjectContext } from './project-objects.ts';
 import type { Session } from '../../client/session.ts';

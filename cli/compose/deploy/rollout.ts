@@ -17,7 +17,7 @@ import {
   isOnLostMachine,
   milestoneOf,
   podFailure,
-  progressOf,
+  assessProgress,
 } from './progress.ts';
 import type { Progress } from './progress.ts';
 import { lastAppliedOf, type ProjectContext } from './project-objects.ts';
@@ -84,7 +84,7 @@ async function start(rollout: Rollout, service: AppService, signal: AbortSignal)
     };
     await objects.patch(before, { spec: { template: { metadata: { annotations } } } });
   }
-  if (isStopped(before)) await startService(objects, before!, service.workload.spec?.['replicas']);
+  if (isStopped(before)) await startService(objects, before!, service.workload.spec?.replicas);
 }
 
 async function observe(rollout: Rollout, service: AppService, tracked: Tracked): Promise<void> {
@@ -107,7 +107,13 @@ async function observe(rollout: Rollout, service: AppService, tracked: Tracked):
   const lost = milestone === own.milestone ? undefined : pods.find(isOnLostMachine);
   if (milestone !== own.milestone) Object.assign(own, { milestone, sinceMs: nowMs });
   const stateAgeMs = nowMs - own.sinceMs;
-  own.progress = progressOf({ workload, pods, stateAgeMs, areDependenciesReady, readyTimeoutMs });
+  own.progress = assessProgress({
+    workload,
+    pods,
+    stateAgeMs,
+    areDependenciesReady,
+    readyTimeoutMs,
+  });
   if (lost !== undefined && own.progress.state !== 'ready')
     rollout.terminal.err(
       `Waiting for ${service.key}: machine ${lost.spec!.nodeName} is unreachable.\n`,

@@ -23,7 +23,7 @@ const ACME_COMMAND =
   'skein annotate ingressclass skein acme.skein.dev/server=letsencrypt acme.skein.dev/terms=agreed';
 
 const isServed = (route: KubeObject | undefined): boolean =>
-  route?.spec?.['type'] === 'NodePort' ||
+  route?.spec?.type === 'NodePort' ||
   ((route as Ingress | undefined)?.status?.loadBalancer?.ingress ?? []).length > 0;
 
 function urlsOf(route: KubeObject): readonly string[] {
@@ -55,7 +55,7 @@ export const completionWarning = (
 ): string | undefined =>
   now.kind !== 'Job' &&
   stateText(now) === 'completed' &&
-  Number(before?.status?.['readyReplicas'] ?? before?.status?.['numberReady'] ?? 0) > 0
+  Number(before?.status?.readyReplicas ?? before?.status?.numberReady ?? 0) > 0
     ? `${key} was running, and its new version has exited with 0. If it should run, see \`skein compose logs ${key}\`, and undo the deployment with \`skein compose rollback\`.`
     : undefined;
 

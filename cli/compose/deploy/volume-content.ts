@@ -116,7 +116,7 @@ export function volumeSteps(
     const isMounted = group.some(
       (one) => live.has(idOf(one.workload)) && claimsOf([one]).includes(claim),
     );
-    return found.status?.['phase'] !== 'Bound' && !isMounted;
+    return found.status?.phase !== 'Bound' && !isMounted;
   };
   const fresh = claimsOf(group).filter(isNew);
   const fills = fresh.flatMap((claim): readonly VolumeStep[] => {

@@ -5,13 +5,14 @@ import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import type { ComposeProject, ComposeService, KeyPath } from '../project.ts';
 import type { ServiceExtension } from './extension.ts';
 import type { ServiceImage } from './service-image.ts';
+import type { CommonSpec, CommonStatus } from '../../client/common-fields.ts';
 
 export interface KubeObject {
   readonly apiVersion: string;
   readonly kind: string;
   readonly metadata: ObjectMeta & { readonly name: string };
-  readonly spec?: Readonly<Record<string, unknown>>;
-  readonly status?: Readonly<Record<string, unknown>>;
+  readonly spec?: CommonSpec;
+  readonly status?: CommonStatus;
   readonly [field: string]: unknown;
 }
 

@@ -4,8 +4,9 @@
 // shows no sign of being a server.
 
 import type { ComposeService } from '../project.ts';
-import type { KubeObject, ServiceContext } from './context.ts';
+import type { ServiceContext } from './context.ts';
 import { SERVICE_LABEL } from './names.ts';
+import { hasCondition } from '../../client/common-fields.ts';
 
 /** A command that starts a well-known database or broker, directly or as the last step of a script. */
 const DATABASE_COMMAND =
@@ -47,12 +48,11 @@ function isProjectPolicy({ project }: ServiceContext): boolean {
 }
 
 function hasCompletedBefore({ deployed = [], name }: ServiceContext): boolean {
-  const isComplete = ({ status }: KubeObject): boolean =>
-    ((status?.['conditions'] ?? []) as readonly { readonly type: string }[]).some(
-      ({ type }) => type === 'Complete',
-    );
   return deployed.some(
-    (one) => one.kind === 'Job' && one.metadata.labels?.[SERVICE_LABEL] === name && isComplete(one),
+    (object) =>
+      object.kind === 'Job' &&
+      object.metadata.labels?.[SERVICE_LABEL] === name &&
+      hasCondition(object, 'Complete'),
   );
 }
 

@@ -271,7 +271,12 @@ export function manifestsOf({
   services,
 }: Application): readonly KubeObject[] {
   const metadata = metadataOf({ project: { model: { name: project } }, namespace }, 'placement');
-  const placement = { apiVersion: 'skein.dev/v1', kind: 'Placement', metadata, spec: { zones } };
+  const placement = {
+    apiVersion: 'skein.dev/v1',
+    kind: 'Placement',
+    metadata,
+    spec: { zones: [...zones] },
+  };
   return [
     {
       apiVersion: 'v1',

@@ -9,7 +9,6 @@ import { refused, wrongUsage } from '../../shell/failure.ts';
 import { peerServers } from '../../client/peer-servers.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
-const NAME = 'dashboard';
 const LARGEST_PORT = 65_535;
 const PAGE = '/ui/';
 
@@ -42,7 +41,7 @@ async function checkPage(client: Client): Promise<void> {
 }
 
 export const dashboardCommand: Command = {
-  name: NAME,
+  name: 'dashboard',
   summary: 'Show the cluster in the browser: what is wrong, why, and what to do',
   usage: '',
   flags: {

@@ -2,7 +2,7 @@
 
 import { everyNamespaceFlags, type Command } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
-import { EXIT, isForbidden, isNotFound } from '../../shell/failure.ts';
+import { EXIT, unlessUnavailable } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable, visible } from '../../output/table.ts';
 import type { AlertObject } from '../../../actors/index.ts';
@@ -50,12 +50,7 @@ export function alertsText(alerts: readonly AlertObject[], nowMs: number): strin
 
 /** The number of a resource's objects; undefined if the user may not list them, or the peer does not have them. */
 async function countOf({ list }: Pick<Collection<unknown>, 'list'>): Promise<number | undefined> {
-  try {
-    return (await list()).length;
-  } catch (error) {
-    if (isForbidden(error) || isNotFound(error)) return undefined;
-    throw error;
-  }
+  return (await unlessUnavailable(list()))?.length;
 }
 
 export const alertsCommand: Command = {

@@ -18,13 +18,12 @@ import {
 import { findingText } from '../../output/finding-text.ts';
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
-import { isForbidden, isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
+import { refused, wrongUsage, unlessUnavailable } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import { fullName, targetsOf } from '../../client/resources.ts';
 import { zoneLossText } from '../why-zone.ts';
 import { fetchForecast, forecastText } from '../../output/forecast-text.ts';
-import { unlessUnavailable } from '../../storage/volume-reports.ts';
 import { replicasText, priceText } from '../../zones/evacuation-text.ts';
 import { collectionOf } from '../../client/any-kind.ts';
 
@@ -213,14 +212,10 @@ export const whyCommand: Command = {
     const explanation = await client.api
       .explanations(namespace)
       .get(`${resource.plural}.${target.name}`, { query: { from, port } });
-    // Peers of earlier releases have no findings, and roles written for them do not allow any.
     const findings =
       from !== undefined
         ? []
-        : await listFindings(client, namespace, about).catch((error: unknown) => {
-            if (isNotFound(error) || isForbidden(error)) return [];
-            throw error;
-          });
+        : ((await unlessUnavailable(listFindings(client, namespace, about))) ?? []);
     const status = { ...explanation.status, ...(findings.length > 0 && { findings }) };
     const texts = [
       explanationText(explanation, findings.length > 0, Date.now()),

@@ -19,9 +19,6 @@ import { bytesText } from '../../output/amounts.ts';
 import { makeScratchDirectory } from '../../shell/scratch-directory.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
 
-const LOAD = 'images load';
-const UNLOAD = 'images unload';
-
 function namesOf({ names, digest }: ArchivedImage, given: string | undefined): readonly string[] {
   if (given !== undefined) return [given];
   if (names.length > 0) return names;
@@ -41,7 +38,7 @@ function architectureWarning(
 }
 
 export const imagesLoadCommand: Command = {
-  name: LOAD,
+  name: 'images load',
   summary: 'Load images from a file, for sites without a registry',
   usage: 'FILE [--name NAME]',
   flags: {
@@ -88,7 +85,7 @@ export const imagesLoadCommand: Command = {
 };
 
 export const imagesUnloadCommand: Command = {
-  name: UNLOAD,
+  name: 'images unload',
   summary: 'Remove a loaded image; running pods are not affected',
   usage: 'NAME',
   flags: {},

@@ -9,8 +9,6 @@ import { type Fields, ZONE_SETTINGS } from '../../client/api/collection.ts';
 import type { ImageListing, ImageSettingsObject } from '../../../actors/index.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
-const SHOW = 'images';
-const SET = 'images set';
 const output = { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } };
 
 function imagesText({ items, peers }: ImageListing): string {
@@ -50,7 +48,7 @@ const settingsText = ({ spec }: ImageSettingsObject): string =>
   ]);
 
 export const imagesCommand: Command = {
-  name: SHOW,
+  name: 'images',
   summary: 'Show which peer has which images, and their disk usage',
   usage: '',
   flags: output,
@@ -76,7 +74,7 @@ function mirrorsOf(text: string): Readonly<Record<string, readonly string[]>> {
 }
 
 export const imagesSetCommand: Command = {
-  name: SET,
+  name: 'images set',
   summary: 'Show or change registry mirrors, and the fallback for an outage',
   usage: '[--mirror REGISTRY=URL] [--when-away known|none]',
   flags: {

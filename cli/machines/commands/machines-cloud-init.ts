@@ -10,7 +10,6 @@ import { createUserData } from '../cloud-init.ts';
 import { parsePassedFlags } from '../service/service-flags.ts';
 import { secondsFlag } from '../../shell/argument-checks.ts';
 
-const NAME = 'machines cloud-init';
 const DEFAULT_TTL = '365d';
 
 function installFlags(args: Arguments): readonly string[] {
@@ -32,7 +31,7 @@ function installFlags(args: Arguments): readonly string[] {
 }
 
 export const cloudInitCommand: Command = {
-  name: NAME,
+  name: 'machines cloud-init',
   summary: 'Print user data with which the machines of an autoscaler join the zone',
   usage: '[-- FLAGS OF INSTALL]',
   flags: {

@@ -8,8 +8,6 @@ import { formatTable } from '../../output/table.ts';
 import type { RebalanceObject } from '../../../actors/index.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
-const NAME = 'rebalance';
-
 type PlannedMove = RebalanceObject['status']['planned'][number];
 
 const moveRow = ({ namespace, pod, from, to, why }: PlannedMove): readonly string[] => [
@@ -42,7 +40,7 @@ function stateText({ spec, status }: RebalanceObject, nowMs: number): string {
 }
 
 export const rebalanceCommand: Command = {
-  name: NAME,
+  name: 'rebalance',
   summary: 'Move pods to better nodes automatically, or show which would move',
   usage: '',
   flags: {

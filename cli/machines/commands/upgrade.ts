@@ -1,8 +1,7 @@
 // `skein upgrade`: shows the progress of an upgrade and the next step. `skein upgrade finish`: raises the format level.
 
-import { unlessUnavailable } from '../../storage/volume-reports.ts';
 import type { Command } from '../../shell/command.ts';
-import { isNotFound, refused } from '../../shell/failure.ts';
+import { isNotFound, refused, unlessUnavailable } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { CURRENT_ROLLOUT } from '../../client/api/machine-resources.ts';
 import { remainingPeersText, rolloutText, upgradeText } from '../upgrade-text.ts';

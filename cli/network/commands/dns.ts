@@ -2,7 +2,7 @@
 
 import type { Client } from '../../client/client.ts';
 import type { Command } from '../../shell/command.ts';
-import { isForbidden, isNotFound, wrongUsage } from '../../shell/failure.ts';
+import { wrongUsage, unlessUnavailable } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import { domainText } from '../domain-text.ts';
@@ -47,12 +47,7 @@ function settingsText(
 
 /** Empty for a user who may see only the settings of cluster DNS. */
 async function listDomains(client: Client): Promise<readonly DomainObject[]> {
-  try {
-    return await client.api.delegatedDomains.list();
-  } catch (error) {
-    if (isForbidden(error) || isNotFound(error)) return [];
-    throw error;
-  }
+  return (await unlessUnavailable(client.api.delegatedDomains.list())) ?? [];
 }
 
 export const dnsCommand: Command = {

@@ -7,7 +7,6 @@ import { wrongUsage } from '../../shell/failure.ts';
 import type { IngressSetting } from '../../../actors/index.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
-const NAME = 'ingress';
 function settingsText({ spec, status }: IngressSetting): string {
   const rows = Object.entries(spec.config).map(([key, value]) => {
     const why = status.withoutEffect[key];
@@ -25,7 +24,7 @@ function parseAssignment(text: string): readonly [string, string] {
 }
 
 export const ingressCommand: Command = {
-  name: NAME,
+  name: 'ingress',
   summary: 'Show or change the settings of the ingress proxies',
   usage: '[set KEY=VALUE... | unset KEY... | import NAMESPACE/CONFIGMAP]',
   flags: { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } },

@@ -8,9 +8,6 @@ import type { Api } from '../../client/api/api.ts';
 import { type Fields, ZONE_SETTINGS } from '../../client/api/collection.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
-const SHOW = 'network';
-const SET = 'network set';
-
 type Network = Awaited<ReturnType<Api['networks']['get']>>;
 
 function balancersText({ spec: { loadBalancers, pool }, status }: Network): string {
@@ -48,7 +45,7 @@ function networkText(network: Network): string {
 const output = { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } };
 
 export const networkCommand: Command = {
-  name: SHOW,
+  name: 'network',
   summary: 'Show the address ranges of Services and pods, and their use',
   usage: '',
   flags: output,
@@ -68,7 +65,7 @@ const listOf = (text: string | undefined): readonly string[] | undefined => {
 };
 
 export const networkSetCommand: Command = {
-  name: SET,
+  name: 'network set',
   summary: 'Change the network settings of the cluster',
   usage: '[--pool ADDRESSES] [--trusted-lan yes|no] …',
   flags: {

@@ -7,12 +7,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Client } from '../../client/client.ts';
 import { zoneOf } from '../../client/zones/zone-choice.ts';
-import { isConflict, isForbidden, isNotFound, refused } from '../../shell/failure.ts';
-import { pathOf, type Resource, type Resources } from '../../client/resources.ts';
+import { isConflict, isForbidden, refused } from '../../shell/failure.ts';
+import type { Resource, Resources } from '../../client/resources.ts';
 import type { ApiObject } from '../../client/watch.ts';
 import type { Manifest } from './manifests.ts';
 import { LAST_APPLIED, MANAGER, takeOver } from './takeover.ts';
-import { withQuery } from '../../client/api/collection.ts';
+import { APPLY_PATCH, type Collection } from '../../client/api/collection.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 const TRIES_LIMIT = 5;
 
@@ -98,28 +99,6 @@ function wantedOf({ manifest, namespace }: Placed, isThere: boolean): Fields {
   };
 }
 
-async function read(client: Client, path: string): Promise<ApiObject | undefined> {
-  try {
-    return await client.json<ApiObject>({ path });
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
-}
-
-/**
- * The home zone answers a dry run, and its object differs from a mirror in status, volume and addresses. An empty dry
- * run returns the object to compare with.
- */
-const readInHomeZone = (client: Client, path: string): Promise<ApiObject> =>
-  client.json<ApiObject>({
-    method: 'PATCH',
-    path: withQuery(path, { dryRun: 'All' }),
-    contentType: 'application/merge-patch+json',
-    body: {},
-    isQuiet: true,
-  });
-
 /** Field managers and the last-applied annotation may differ although the object is the same. */
 function isSame(one: ApiObject, other: ApiObject): boolean {
   const plain = ({ metadata, ...object }: ApiObject): unknown => {
@@ -151,18 +130,19 @@ function isDoomed(live: ApiObject | undefined, { metadata }: ApiObject): boolean
  * Creates an object for a user who may create but not patch. Sets the last-applied annotation, as client-side apply
  * does.
  */
-function create(client: Client, placed: Placed, query: ApplyQuery): Promise<ApiObject> {
+function create(
+  objects: Collection<ApiObject, object>,
+  placed: Placed,
+  query: ApplyQuery,
+): Promise<ApiObject> {
   const { metadata, ...object } = wantedOf(placed, false);
   const applied = `${JSON.stringify(placed.manifest.object)}\n`;
   const annotations = {
     ...(metadata as ApiObject['metadata'])?.annotations,
     [LAST_APPLIED]: applied,
   };
-  return client.json<ApiObject>({
-    method: 'POST',
-    path: withQuery(pathOf(placed.resource, placed.namespace), { ...query, force: undefined }),
-    body: { ...object, metadata: { ...(metadata as Fields), annotations } },
-  });
+  const body = { ...object, metadata: { ...(metadata as Fields), annotations } };
+  return objects.create(body, { query: { ...query, force: undefined } });
 }
 
 /** Applies one manifest. Throws the API's error. */
@@ -171,7 +151,8 @@ export async function applyManifest(
   placed: Placed,
   { isDryRun, keepsOthers = false, acceptsEnding = false }: ApplyOptions,
 ): Promise<Outcome> {
-  const path = pathOf(placed.resource, placed.namespace, placed.manifest.name);
+  const objects = collectionOf(client, placed.resource, placed.namespace);
+  const { name } = placed.manifest;
   const query = {
     fieldManager: MANAGER,
     force: !keepsOthers,
@@ -179,24 +160,23 @@ export async function applyManifest(
     dryRun: isDryRun ? 'All' : undefined,
   };
   for (let attempt = 1; ; attempt++) {
-    const found = await read(client, path);
+    const found = await objects.find(name);
     try {
-      const live = found === undefined || isDryRun ? found : await takeOver(client, path, found);
-      const applied = await client.json<ApiObject>({
-        method: 'PATCH',
-        path: withQuery(path, query),
-        contentType: 'application/apply-patch+yaml',
-        body: wantedOf(placed, live !== undefined),
-      });
+      const live =
+        found === undefined || isDryRun ? found : await takeOver(client, objects.path(name), found);
+      const wanted = wantedOf(placed, live !== undefined);
+      const applied = await objects.patchAs(APPLY_PATCH, name, wanted, { query });
       if (!acceptsEnding && isDoomed(live, applied))
         throw refused('it is being deleted, and will disappear. Try again when it is gone.');
       if (live === undefined) return 'created';
       if (isSame(live, applied)) return 'unchanged';
       if (!isDryRun || zoneOf(live) === '') return 'configured';
-      return isSame(await readInHomeZone(client, path), applied) ? 'unchanged' : 'configured';
+      // The home zone answers a dry run, and its object differs from a mirror in status, volume and addresses.
+      const original = await objects.patch(name, {}, { query: { dryRun: 'All' }, isQuiet: true });
+      return isSame(original, applied) ? 'unchanged' : 'configured';
     } catch (error) {
       if (found === undefined && isForbidden(error)) {
-        await create(client, placed, query);
+        await create(objects, placed, query);
         return 'created';
       }
       if (!isConflict(error) || attempt === TRIES_LIMIT) throw error;
@@ -209,6 +189,6 @@ export async function applyManifest(
  * would change.
  */
 export async function foreseenOutcome(client: Client, placed: Placed): Promise<Outcome> {
-  const path = pathOf(placed.resource, placed.namespace, placed.manifest.name);
-  return (await read(client, path)) === undefined ? 'created' : 'configured';
+  const objects = collectionOf(client, placed.resource, placed.namespace);
+  return (await objects.find(placed.manifest.name)) === undefined ? 'created' : 'configured';
 }

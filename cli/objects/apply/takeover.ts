@@ -5,6 +5,7 @@
 // Otherwise a field that is removed from the manifest would stay in the object, because its old manager still owns it.
 
 import type { Client, Json } from '../../client/client.ts';
+import { JSON_PATCH } from '../../client/api/collection.ts';
 
 /** The annotation in which kubectl and skein store the last applied manifest. The server keeps it up to date. */
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
@@ -101,7 +102,7 @@ export async function takeOver<T extends Owned>(client: Client, path: string, li
   return client.json<T>({
     method: 'PATCH',
     path,
-    contentType: 'application/json-patch+json',
+    contentType: JSON_PATCH,
     body: [
       { op: 'replace', path: '/metadata/managedFields', value: managedFields },
       {

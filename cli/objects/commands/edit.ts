@@ -16,12 +16,13 @@ import { eachOf, namespaceFlag, type Command, type Invocation } from '../../shel
 import { asFailure, EXIT, refused } from '../../shell/failure.ts';
 import { objectsOf, type Asked } from '../object-selection.ts';
 import { formatObjects } from '../../output/object-output.ts';
-import { fullName, pathOf } from '../../client/resources.ts';
+import { fullName } from '../../client/resources.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { ApiObject } from '../../client/watch.ts';
-import { withQuery } from '../../client/api/collection.ts';
 import { askedByName } from '../selection-flags.ts';
 import { fileFlags } from '../apply/file-flags.ts';
+import { JSON_PATCH } from '../../client/api/collection.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 const NAME = 'edit';
 
@@ -92,12 +93,9 @@ async function checkStillFits(
 
 async function send(client: Client, asked: Asked, operations: readonly Operation[]): Promise<void> {
   await checkStillFits(client, asked, operations);
-  const path = pathOf(asked.resource, asked.namespace, asked.name);
-  await client.json({
-    method: 'PATCH',
-    path: withQuery(path, { fieldValidation: 'Strict' }),
-    body: operations,
-    contentType: 'application/json-patch+json',
+  const objects = collectionOf(client, asked.resource, asked.namespace);
+  await objects.patchAs(JSON_PATCH, asked.name, operations, {
+    query: { fieldValidation: 'Strict' },
   });
 }
 

@@ -6,7 +6,6 @@ import { readSchemas, type Schema, type Schemas } from '../../client/openapi-sch
 import { groupVersion, type Resource, type Resources } from '../../client/resources.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
 
-const NAME = 'explain';
 const LINE = 76;
 /** Limits the output for a kind that contains itself. */
 const DEPTH_LIMIT = 40;
@@ -124,7 +123,7 @@ function explain(
 }
 
 export const explainCommand: Command = {
-  name: NAME,
+  name: 'explain',
   summary: 'Describe the fields of a kind',
   usage: 'KIND[.FIELD…]',
   flags: {

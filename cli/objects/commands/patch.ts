@@ -6,12 +6,10 @@ import { eachOf, namespaceFlag, type Command, type Invocation } from '../../shel
 import { writeFlags, writeOptionsOf } from '../write-flags.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { objectsOf } from '../object-selection.ts';
-import { pathOf } from '../../client/resources.ts';
 import { structureOf } from '../../shell/structure-text.ts';
-import type { ApiObject } from '../../client/watch.ts';
-import { withQuery } from '../../client/api/collection.ts';
 import { askedByName } from '../selection-flags.ts';
 import { fileFlags } from '../apply/file-flags.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 const NAME = 'patch';
 
@@ -81,15 +79,12 @@ export const patchCommand: Command = {
     await eachOf(invocation, all, async (asked) => {
       const { resource, namespace, name } = asked;
       const [before] = await objectsOf(client, asked);
-      const path = pathOf(resource, namespace, name, invocation.args.text('subresource'));
+      const subresource = invocation.args.text('subresource') || undefined;
       // Only the server can compute the result of a patch, so a client-side dry run also uses the server's dry run.
       const dryRun = writeOptions.dryRun === 'none' ? undefined : 'All';
-      const object = await client.json<ApiObject>({
-        method: 'PATCH',
-        path: withQuery(path, { ...writeOptions.query, dryRun }),
-        body: patch,
-        contentType,
-      });
+      const options = { subresource, query: { ...writeOptions.query, dryRun } };
+      const objects = collectionOf(client, resource, namespace);
+      const object = await objects.patchAs(contentType, name, patch, options);
       const version = before?.object.metadata?.resourceVersion;
       const isSame = version !== undefined && version === object.metadata?.resourceVersion;
       writeOptions.report(

@@ -3,7 +3,7 @@
 import type { Command, Invocation } from '../../shell/command.ts';
 import { eachOf, namespaceFlag, selectorFlag } from '../../shell/command.ts';
 import { parseWaitMs } from '../../shell/durations.ts';
-import { isNotFound, refused, wrongUsage } from '../../shell/failure.ts';
+import { refused, wrongUsage, unlessMissing } from '../../shell/failure.ts';
 import { evaluatePath, valueText } from '../../output/json-path/evaluation.ts';
 import { parseLoosePath } from '../../output/json-path/template.ts';
 import { objectsOf, type Asked } from '../object-selection.ts';
@@ -25,17 +25,11 @@ interface Goal {
   readonly isReached: (object: ApiObject) => boolean;
 }
 
-interface Condition {
-  readonly type: string;
-  readonly status: string;
-  readonly observedGeneration?: number;
-}
-
 /** Parses `Ready` and `Ready=false`. A condition for an older generation of the object does not count. */
 function conditionGoal(text: string): Goal {
   const [type = '', wanted = 'true'] = text.split('=').map((part) => part.toLowerCase());
   const isReached = ({ metadata, status }: ApiObject): boolean =>
-    ((status?.['conditions'] ?? []) as readonly Condition[]).some(
+    (status?.conditions ?? []).some(
       (one) =>
         one.type.toLowerCase() === type &&
         one.status.toLowerCase() === wanted &&
@@ -83,13 +77,8 @@ function timeoutMsOf({ args }: Invocation): number {
 
 /** The present object. Undefined if it does not exist. */
 async function readNow(invocation: Invocation, asked: Asked): Promise<ApiObject | undefined> {
-  try {
-    const { client } = await invocation.session();
-    return (await objectsOf(client, asked))[0]?.object;
-  } catch (error) {
-    if (isNotFound(error)) return undefined;
-    throw error;
-  }
+  const { client } = await invocation.session();
+  return (await unlessMissing(objectsOf(client, asked)))?.[0]?.object;
 }
 
 /** Resolves with the object at the time when it reached the goal. Undefined if there was nothing to wait for. */

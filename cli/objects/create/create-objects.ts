@@ -2,11 +2,11 @@
 
 import type { WriteOptions } from '../write-flags.ts';
 import { refused } from '../../shell/failure.ts';
-import { fullName, type Resource, pathOf } from '../../client/resources.ts';
+import { fullName, type Resource } from '../../client/resources.ts';
 import type { ApiObject } from '../../client/watch.ts';
 import type { Found } from '../../output/object-output.ts';
 import type { Session } from '../../client/session.ts';
-import { withQuery } from '../../client/api/collection.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 /** Creates the object, unless this is a client-side dry run, and prints the result. Throws the API's error. */
 export async function makeObject(
@@ -21,8 +21,9 @@ export async function makeObject(
   }
   const { client, namespace } = await session();
   const within = object.metadata?.namespace ?? namespace;
-  const path = withQuery(pathOf(resource, within), options.query);
-  const made = await client.json<ApiObject>({ method: 'POST', path, body: object });
+  const made = await collectionOf(client, resource, within).create(object, {
+    query: options.query,
+  });
   options.report({ resource, object: made }, done);
 }
 

@@ -3,16 +3,9 @@
 import type { ApiObject } from '../../client/watch.ts';
 import { formatSection, orNone } from '../../output/outline.ts';
 
-interface Condition {
-  readonly type: string;
-  readonly status: string;
-  readonly reason?: string;
-  readonly message?: string;
-}
-
 /** Formats an object's conditions; empty if it has none. */
 export function conditionsText({ status }: ApiObject): string {
-  const conditions = (status?.['conditions'] ?? []) as readonly Condition[];
+  const conditions = status?.conditions ?? [];
   if (conditions.length === 0) return '';
   return formatSection('Conditions', [
     ['TYPE', 'STATUS', 'REASON', 'MESSAGE'],

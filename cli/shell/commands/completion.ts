@@ -6,8 +6,6 @@ import { bashReplies, splitLine } from '../completion/shell-line.ts';
 import { FILES, suggest } from '../completion/suggestions.ts';
 import type { Terminal } from '../terminal.ts';
 
-const NAME = 'completion';
-
 // Also works with bash 3.2 of macOS, which has no mapfile, and uses compopt only if it exists.
 const BASH = `# Completes \`skein\` in bash.
 _skein() {
@@ -79,7 +77,7 @@ async function answer(shell: string, given: readonly string[], terminal: Termina
 }
 
 export const completionCommand: Command = {
-  name: NAME,
+  name: 'completion',
   summary: 'Print a shell completion script',
   usage: 'bash|zsh|fish',
   flags: {},

@@ -14,11 +14,10 @@ import { EXIT, wrongUsage } from '../../shell/failure.ts';
 import { printProtection } from '../protection-text.ts';
 import { onlyArgument, secondsFlag } from '../../shell/argument-checks.ts';
 
-const NAME = 'protect';
 const DEFAULT_TIMEOUT = '10m';
 
 export const protectCommand: Command = {
-  name: NAME,
+  name: 'protect',
   summary: 'Make a namespace survive the loss of a machine or of a zone, or check that it does',
   usage: 'NAMESPACE',
   flags: {

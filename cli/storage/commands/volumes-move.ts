@@ -12,10 +12,8 @@ import {
 } from '../volume-moves.ts';
 import { claimNameOf } from '../volume-flags.ts';
 
-const NAME = 'volumes move';
-
 export const volumesMoveCommand: Command = {
-  name: NAME,
+  name: 'volumes move',
   summary: 'Move claims to another machine or class, and stop their pods only for the last changes',
   usage: 'CLAIM…',
   flags: {

@@ -9,7 +9,6 @@ import { formatTable } from '../../output/table.ts';
 import { withQuery } from '../../client/api/collection.ts';
 import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
 
-const NAME = 'query';
 const API = '/prometheus/api/v1';
 /** The number of values in a sparkline, and so its width. */
 const STEPS = 40;
@@ -63,7 +62,7 @@ const isSeries = (
 ): result is readonly FoundSeries[] => typeof result[0] !== 'number';
 
 export const queryCommand: Command = {
-  name: NAME,
+  name: 'query',
   summary: 'Query the metrics of all peers and pods with PromQL',
   usage: 'QUESTION',
   flags: {

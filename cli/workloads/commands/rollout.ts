@@ -6,7 +6,6 @@ import { formatTable } from '../../output/table.ts';
 import { targetsOf } from '../../client/resources.ts';
 import { revisionsOf } from '../rollout/revision-history.ts';
 import { presentRevision } from '../rollout/revision.ts';
-import type { ApiObject } from '../../client/watch.ts';
 import {
   ROLLOUT_TIMEOUT_SECONDS,
   type RolledWorkload,
@@ -15,6 +14,7 @@ import {
   rolledWorkload,
 } from '../rollout/workload-rollout.ts';
 import { secondsFlag } from '../../shell/argument-checks.ts';
+import { JSON_PATCH } from '../../client/api/collection.ts';
 
 async function workloadOf({ args, session }: Invocation): Promise<RolledWorkload> {
   const opened = await session();
@@ -75,8 +75,8 @@ const historyCommand: Command = {
   flags: namespaceFlag,
   asksPeer: true,
   run: async (invocation) => {
-    const { client, resources, kind, path, label } = await workloadOf(invocation);
-    const object = await client.json<ApiObject>({ path });
+    const { client, resources, kind, collection, name, label } = await workloadOf(invocation);
+    const object = await collection.get(name);
     const revisions = await revisionsOf(client, resources, kind, object);
     const rows = revisions.map(({ number, cause }) => [String(number), cause ?? '<none>']);
     invocation.terminal.out(`${label}\n`);
@@ -94,8 +94,8 @@ const undoCommand: Command = {
   },
   asksPeer: true,
   run: async (invocation) => {
-    const { client, resources, kind, path, label } = await workloadOf(invocation);
-    const object = await client.json<ApiObject>({ path });
+    const { client, resources, kind, collection, name, label } = await workloadOf(invocation);
+    const object = await collection.get(name);
     const revisions = await revisionsOf(client, resources, kind, object);
     const now = presentRevision(object, revisions);
     const wanted = invocation.args.count('to-revision') ?? 0;
@@ -111,12 +111,8 @@ const undoCommand: Command = {
           : `${label} has no revision ${wanted}. Available revisions: ${known}.`,
       );
     }
-    await client.json({
-      method: 'PATCH',
-      path,
-      body: [{ op: 'replace', path: '/spec/template', value: chosen.template }],
-      contentType: 'application/json-patch+json',
-    });
+    const patch = [{ op: 'replace', path: '/spec/template', value: chosen.template }];
+    await collection.patchAs(JSON_PATCH, name, patch);
     invocation.terminal.out(`${label} rolled back to revision ${chosen.number}\n`);
   },
 };

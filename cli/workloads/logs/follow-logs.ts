@@ -22,8 +22,7 @@ async function chosen(
   session: Session,
   { target, node, selector }: LogOptions,
 ): Promise<Pick<Following, 'labelSelector' | 'isWanted'>> {
-  const isThere = ({ spec }: ApiObject): boolean =>
-    node === undefined || spec?.['nodeName'] === node;
+  const isThere = ({ spec }: ApiObject): boolean => node === undefined || spec?.nodeName === node;
   const selectors = [selector];
   if (target !== undefined) {
     const [kind = '', name = ''] = target.includes('/') ? target.split('/', 2) : ['pods', target];

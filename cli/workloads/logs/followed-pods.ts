@@ -5,9 +5,10 @@
 import type { Client } from '../../client/client.ts';
 import { asFailure, isForbidden, refused } from '../../shell/failure.ts';
 import { pathOf, type Resource } from '../../client/resources.ts';
-import { watchFrom, type ApiList, type ApiObject } from '../../client/watch.ts';
+import { watchFrom, type ApiObject } from '../../client/watch.ts';
 import { withQuery } from '../../client/api/collection.ts';
 import type { ContainerStatus, PodStatus } from 'kubernetes-types/core/v1.d.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 /** The most logs that are followed at once, since each log needs its own request. */
 const LOGS_LIMIT = 100;
@@ -95,11 +96,11 @@ export async function followPods(following: Following): Promise<void> {
   };
   const query = { labelSelector: following.labelSelector };
   const followIn = async (namespace: string): Promise<void> => {
-    const collection = pathOf(pods, namespace);
-    const list = await client.json<ApiList>({ path: withQuery(collection, query) });
+    const collection = collectionOf(client, pods, namespace);
+    const list = await collection.listing({ query });
     for (const pod of list.items) take(pod, false);
     const pathAt = (resourceVersion: string): string =>
-      withQuery(collection, { ...query, resourceVersion, watch: true });
+      collection.path(undefined, { query: { ...query, resourceVersion, watch: true } });
     const { resourceVersion = '' } = list.metadata ?? {};
     const events = watchFrom(client, pathAt, 'application/json', resourceVersion, interrupted);
     for await (const { type, object } of events) if (type !== 'DELETED') take(object, true);

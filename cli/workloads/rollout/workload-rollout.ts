@@ -6,17 +6,13 @@ import { repeatUntilAborted } from '../../client/command-ports.ts';
 import { listFindings } from '../../client/findings.ts';
 import { findingText } from '../../output/finding-text.ts';
 import { refused } from '../../shell/failure.ts';
-import {
-  fullName,
-  pathOf,
-  type Resource,
-  type Resources,
-  type Target,
-} from '../../client/resources.ts';
+import { fullName, type Resource, type Resources, type Target } from '../../client/resources.ts';
 import { ROLLED_KINDS, rolloutProgress, type RolledKind } from './rollout-progress.ts';
 import { waitUntil, type ApiObject } from '../../client/watch.ts';
 import type { Session } from '../../client/session.ts';
 import type { Terminal } from '../../shell/terminal.ts';
+import type { Collection } from '../../client/api/collection.ts';
+import { collectionOf } from '../../client/any-kind.ts';
 
 export const ROLLOUT_TIMEOUT_SECONDS = 600;
 const FINDINGS_INTERVAL_MS = 3_000;
@@ -28,7 +24,7 @@ export interface RolledWorkload {
   readonly resource: Resource;
   readonly namespace: string;
   readonly name: string;
-  readonly path: string;
+  readonly collection: Collection<ApiObject, object>;
   readonly label: string;
 }
 
@@ -42,7 +38,6 @@ export async function rolledWorkload(
   const kind = ROLLED_KINDS.find((rolled) => rolled === resource.kind);
   if (kind === undefined)
     throw refused(`${label} has no rollouts: only Deployments, DaemonSets and StatefulSets do.`);
-  const path = pathOf(resource, namespace, name);
   return {
     kind,
     client,
@@ -50,7 +45,7 @@ export async function rolledWorkload(
     resource,
     namespace,
     name,
-    path,
+    collection: collectionOf(client, resource, namespace),
     label,
   };
 }
@@ -106,7 +101,7 @@ export async function awaitRollout(
   terminal: Terminal,
   { timeoutMs = ROLLOUT_TIMEOUT_SECONDS * 1_000, watches = true, onProgress }: RolloutWait = {},
 ): Promise<boolean> {
-  const { client, label, path, kind } = workload;
+  const { client, label, collection, name, kind } = workload;
   let reported: string | undefined;
   const isDone = (object: ApiObject | undefined): boolean => {
     if (object === undefined) throw refused(`${label} not found: it was deleted.`);
@@ -118,7 +113,7 @@ export async function awaitRollout(
   };
   const printCauses = causePrinter(workload, terminal);
   const wait = async (): Promise<boolean> => {
-    if (isDone(await client.json<ApiObject>({ path }))) return true;
+    if (isDone(await collection.get(name))) return true;
     if (!watches) {
       await printCauses();
       return false;
@@ -135,14 +130,10 @@ export async function awaitRollout(
   return waitWithCauses(client.clock, wait, printCauses);
 }
 
-export async function restartWorkload({ client, path }: RolledWorkload): Promise<void> {
+export async function restartWorkload({ client, collection, name }: RolledWorkload): Promise<void> {
   const annotations = {
     'kubectl.kubernetes.io/restartedAt': new Date(client.clock.wallMs()).toISOString(),
   };
-  await client.json({
-    method: 'PATCH',
-    path,
-    body: { spec: { template: { metadata: { annotations } } } },
-    contentType: 'application/strategic-merge-patch+json',
-  });
+  const patch = { spec: { template: { metadata: { annotations } } } };
+  await collection.patchAs('application/strategic-merge-patch+json', name, patch);
 }

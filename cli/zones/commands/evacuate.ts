@@ -6,9 +6,8 @@ import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { pinnedText, planText, volumesText } from '../evacuation-text.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
 
-const NAME = 'evacuate';
 export const evacuateCommand: Command = {
-  name: NAME,
+  name: 'evacuate',
   summary: 'Move all replicas out of a zone; they start elsewhere before they stop',
   usage: 'ZONE',
   flags: {

@@ -9,7 +9,6 @@ import { confirmUnless } from '../../shell/confirmation.ts';
 import type { MoveOfAnyRelease as Move } from '../../client/api/zone-resources.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
 
-const NAME = 'move';
 async function confirmFailover(
   { args, terminal }: Invocation,
   { status }: Move,
@@ -39,7 +38,7 @@ async function confirmFailover(
 }
 
 export const moveCommand: Command = {
-  name: NAME,
+  name: 'move',
   summary:
     "Move a namespace's geo-replicated volumes and their workloads to another zone, or show where they are",
   usage: 'NAMESPACE',

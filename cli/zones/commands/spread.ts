@@ -6,7 +6,6 @@ import type { Command } from '../../shell/command.ts';
 import { printSpread, spreadNamespace } from '../spreading.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
 
-const NAME = 'spread';
 /** The fields of Placement that have a flag of their own. */
 const SETTINGS = PLACEMENT_FIELDS.flatMap(([field, { flag }]) =>
   flag === undefined
@@ -15,7 +14,7 @@ const SETTINGS = PLACEMENT_FIELDS.flatMap(([field, { flag }]) =>
 );
 
 export const spreadCommand: Command = {
-  name: NAME,
+  name: 'spread',
   summary: 'Spread a namespace over several zones',
   usage: 'NAMESPACE',
   flags: {

@@ -5,7 +5,6 @@ import { knownZones } from '../../client/zones/zone-choice.ts';
 import type { Command } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 
-const NAME = 'zones allow';
 const GROUP = 'rbac.authorization.k8s.io';
 const READER = 'skein:zone-reader';
 const ROLES = ['view', READER, 'cluster-admin'];
@@ -40,7 +39,7 @@ async function bind(client: Client, zone: string, roles: readonly string[]): Pro
 }
 
 export const zonesAllowCommand: Command = {
-  name: NAME,
+  name: 'zones allow',
   summary: "Let other zones' administrators read this whole zone",
   usage: 'ZONE…',
   flags: {

@@ -14,7 +14,6 @@ import { priceOf } from '../../shell/joining-flags.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
-const NAME = 'zones grow';
 const DEFAULT_WAIT_SECONDS = 600;
 const OFF: Growth = {
   machines: 0,
@@ -66,7 +65,7 @@ function growthText({ spec, status }: GrowthSettings): string {
 }
 
 export const zonesGrowCommand: Command = {
-  name: NAME,
+  name: 'zones grow',
   summary: 'Declare that an autoscaler adds machines to the zone, and at what price',
   usage: '',
   flags: {

@@ -5,9 +5,8 @@ import { EXIT } from '../../shell/failure.ts';
 import { giveUpZone } from '../zone-loss.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
 
-const NAME = 'zones lost';
 export const zonesLostCommand: Command = {
-  name: NAME,
+  name: 'zones lost',
   summary:
     'Give up a zone that will not return: fail its volumes over, remove it, and choose new standbys',
   usage: 'ZONE',

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ContainerStatus, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { completionWarning, crashWarning } from '../../../cli/compose/deploy/summary.ts';
-import { progressOf, type Observation } from '../../../cli/compose/deploy/progress.ts';
+import { assessProgress, type Observation } from '../../../cli/compose/deploy/progress.ts';
 
 const workloadOf = (kind: string, status: Record<string, unknown>): Observation['workload'] => ({
   apiVersion: 'apps/v1',
@@ -18,7 +18,7 @@ const podOf = (container: Partial<ContainerStatus>): Pod => ({
 });
 
 const stateOf = (given: Partial<Observation>): string =>
-  progressOf({
+  assessProgress({
     workload: workloadOf('Deployment', { replicas: 2, updatedReplicas: 1, availableReplicas: 1 }),
     pods: [],
     stateAgeMs: 0,
