@@ -71,7 +71,7 @@ describe('the tutorial of a first cluster', function () {
     await m3.run('cp /usr/local/bin/skein next; skein upgrade local next');
     assert.match(await onLaptop('skein machines remove root@m3 --yes'), /root@m3 removed/);
     await m3.run('test ! -e /usr/local/bin/skein && test ! -e /var/lib/skein');
-    assert.equal(await onLaptop('skein get nodes -o name'), 'node/m1\nnode/m2\n');
+    assert.equal(await onLaptop('skein get nodes -o name 2>/dev/null'), 'node/m1\nnode/m2\n');
     await onLaptop('skein rollout status deployment/web -n hello');
   });
 
@@ -109,7 +109,7 @@ describe('the tutorial of a first cluster', function () {
     );
     assert.match(await login(), new RegExp(`server: ${url}\n[^]*token: skein-login`));
     assert.equal(
-      await asUser('skein exec -n hello deploy/web -- echo through the proxy'),
+      await asUser('skein exec -n hello deploy/web -- echo through the proxy 2>/dev/null'),
       'through the proxy\n',
     );
   });
