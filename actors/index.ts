@@ -55,7 +55,7 @@ export { isGeoVolume } from './objects/storage/geo-volumes.ts';
 export { BUILT_IN_TAR_IMAGE } from './objects/images/built-in-image.ts';
 export { holderPod } from './objects/storage/holder-pod.ts';
 export type { KindName, ObjectTypes, Stored } from './kinds/kinds.ts';
-/** @public Released packages export `localClaims`. */
+/** @public Programs beside a built checkout of 0.4.0 can import `localClaims`. */
 export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';
 export { startWatchdog } from './peer/host/watchdog/watchdog.ts';
 export { namespaceOfImage } from './kinds/values/namespace-image.ts';
