@@ -4,6 +4,7 @@ import type {
   DaemonSetStatus,
   DeploymentSpec,
   DeploymentStatus,
+  StatefulSetStatus,
 } from 'kubernetes-types/apps/v1.d.ts';
 import type { LeaseSpec } from 'kubernetes-types/coordination/v1.d.ts';
 import type { PodSpec, PodStatus, ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
@@ -22,8 +23,8 @@ export type CommonSpec = OtherFields &
 type CommonCondition = Pick<Condition, 'type' | 'status'> & Partial<Condition>;
 
 export type CommonStatus = OtherFields &
-  Pick<DeploymentStatus, 'readyReplicas'> &
-  Partial<Pick<DaemonSetStatus, 'numberReady'>> &
+  Partial<Omit<DeploymentStatus, 'conditions'> & Omit<DaemonSetStatus, 'conditions'>> &
+  Pick<StatefulSetStatus, 'currentRevision' | 'updateRevision'> &
   Pick<PodStatus, 'phase'> & { readonly conditions?: CommonCondition[] };
 
 export const hasCondition = (

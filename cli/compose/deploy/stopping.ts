@@ -5,7 +5,7 @@ import type { ProjectObjects } from './project-objects.ts';
 
 const STOPPED_REPLICAS = 'skein.dev/compose-stopped-replicas';
 
-const replicasOf = ({ spec }: KubeObject): number => Number(spec?.replicas ?? 1);
+const replicasOf = ({ spec }: KubeObject): number => spec?.replicas ?? 1;
 
 /** A service that was scaled by other means since then is no longer stopped. */
 export const isStopped = (workload: KubeObject | undefined): boolean =>

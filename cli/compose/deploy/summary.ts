@@ -40,11 +40,11 @@ function stateText(workload: KubeObject): string {
   if (kind === 'Job') return hasFailed(workload) ? 'failed' : 'completed';
   const [ready = 0, wanted = 0] =
     kind === 'DaemonSet'
-      ? [status['numberReady'], status['desiredNumberScheduled']]
-      : [status['readyReplicas'], spec['replicas']];
+      ? [status.numberReady, status.desiredNumberScheduled]
+      : [status.readyReplicas, spec.replicas];
   // A pod that has completed counts as available, and not as ready.
-  const available = Number(status['availableReplicas'] ?? status['numberAvailable'] ?? 0);
-  return ready === 0 && available > 0 ? 'completed' : `${Number(ready)}/${Number(wanted)} ready`;
+  const available = status.availableReplicas ?? status.numberAvailable ?? 0;
+  return ready === 0 && available > 0 ? 'completed' : `${ready}/${wanted} ready`;
 }
 
 /** A mistaken command can make a worker exit with 0, which Compose takes for success. */
@@ -55,7 +55,7 @@ export const completionWarning = (
 ): string | undefined =>
   now.kind !== 'Job' &&
   stateText(now) === 'completed' &&
-  Number(before?.status?.readyReplicas ?? before?.status?.numberReady ?? 0) > 0
+  (before?.status?.readyReplicas ?? before?.status?.numberReady ?? 0) > 0
     ? `${key} was running, and its new version has exited with 0. If it should run, see \`skein compose logs ${key}\`, and undo the deployment with \`skein compose rollback\`.`
     : undefined;
 

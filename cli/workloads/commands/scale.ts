@@ -30,7 +30,7 @@ export const scaleCommand: Command = {
       if (name === '') throw wrongUsage(`Specify ${resource.plural} by name.`);
       const objects = collectionOf(client, resource, namespace);
       const before = await objects.get(name, { subresource: 'scale' });
-      const has = Number(before.spec?.replicas ?? 0);
+      const has = before.spec?.replicas ?? 0;
       if (current !== undefined && has !== current) {
         throw refused(`${fullName(resource, name)} has ${has} replicas, not ${current}.`);
       }

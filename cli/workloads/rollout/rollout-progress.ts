@@ -10,17 +10,17 @@ export type RolledKind = (typeof ROLLED_KINDS)[number];
 type Progress = (workload: ApiObject, name: string) => string | undefined;
 
 const deploymentProgress: Progress = ({ spec = {}, status = {} }, name) => {
-  const conditions = (status['conditions'] ?? []) as readonly { type: string; reason?: string }[];
+  const conditions = status.conditions ?? [];
   if (conditions.some((c) => c.type === 'Progressing' && c.reason === 'ProgressDeadlineExceeded')) {
     throw refused(
       `${name} exceeded its progress deadline. \`skein describe ${name}\` shows why; ` +
         `\`skein rollout undo ${name}\` rolls it back.`,
     );
   }
-  const wanted = Number(spec['replicas'] ?? 1);
-  const total = Number(status['replicas'] ?? 0);
-  const updated = Number(status['updatedReplicas'] ?? 0);
-  const available = Number(status['availableReplicas'] ?? 0);
+  const wanted = spec.replicas ?? 1;
+  const total = status.replicas ?? 0;
+  const updated = status.updatedReplicas ?? 0;
+  const available = status.availableReplicas ?? 0;
   if (updated < wanted) return `${updated} of ${wanted} replicas are new…`;
   if (total > updated) return `${total - updated} old replicas are pending termination…`;
   if (available < updated) return `${available} of ${updated} new replicas are available…`;
@@ -28,9 +28,9 @@ const deploymentProgress: Progress = ({ spec = {}, status = {} }, name) => {
 };
 
 const daemonSetProgress: Progress = ({ status = {} }) => {
-  const wanted = Number(status['desiredNumberScheduled'] ?? 0);
-  const updated = Number(status['updatedNumberScheduled'] ?? 0);
-  const available = Number(status['numberAvailable'] ?? 0);
+  const wanted = status.desiredNumberScheduled ?? 0;
+  const updated = status.updatedNumberScheduled ?? 0;
+  const available = status.numberAvailable ?? 0;
   if (updated < wanted) return `${updated} of ${wanted} nodes have the new pod…`;
   if (available < wanted) return `${available} of ${wanted} new pods are available…`;
   return undefined;
@@ -41,13 +41,13 @@ interface SetStrategy {
 }
 
 const statefulSetProgress: Progress = ({ spec = {}, status = {} }) => {
-  const replicas = Number(spec['replicas'] ?? 1);
+  const replicas = spec.replicas ?? 1;
   const { rollingUpdate } = (spec['updateStrategy'] ?? {}) as SetStrategy;
   // Pods below the partition keep their template.
   const wanted = Math.max(0, replicas - (rollingUpdate?.partition ?? 0));
-  const isWhole = status['currentRevision'] === status['updateRevision'];
-  const updated = isWhole ? wanted : Number(status['updatedReplicas'] ?? 0);
-  const ready = Number(status['readyReplicas'] ?? 0);
+  const isWhole = status.currentRevision === status.updateRevision;
+  const updated = isWhole ? wanted : (status.updatedReplicas ?? 0);
+  const ready = status.readyReplicas ?? 0;
   if (updated < wanted) return `${updated} of ${wanted} replicas are new…`;
   if (ready < replicas) return `${ready} of ${replicas} replicas are ready…`;
   return undefined;
@@ -72,7 +72,7 @@ export function rolloutProgress(
       `${name} replaces a pod only when it is deleted (OnDelete), so nothing rolls out.`,
     );
   }
-  return (metadata?.generation ?? 0) > Number(status['observedGeneration'] ?? 0)
+  return (metadata?.generation ?? 0) > (status.observedGeneration ?? 0)
     ? 'Waiting for the controller to observe the change…'
     : PROGRESS[kind](workload, name);
 }
