@@ -226,6 +226,17 @@ describe('a proxied request', () => {
     await closed;
   });
 
+  // A light peer passes `exec` and `port-forward` on to its full peer in the same way.
+  it('breaks an upgraded connection whose target is cut off', async () => {
+    new WebSocketServer({ server: backend }).on('connection', (socket: WebSocket, request) =>
+      socket.on('message', () => request.socket.resetAndDestroy()),
+    );
+    const socket = https.webSocket(`${PROXY}/chat`, []);
+    await once(socket, 'open');
+    socket.send('hello');
+    assert.equal((await once(socket, 'close'))[0], 1006);
+  });
+
   it('that asks to upgrade is answered as the pod answers', async () => {
     const socket = https.webSocket(`${PROXY}/plain`, []);
     const [, response] = (await once(socket, 'unexpected-response')) as [unknown, IncomingMessage];
