@@ -22,6 +22,8 @@ export interface BackupOptions {
   readonly passphrase: string;
   /** Derived from the passphrase, which the peer never sees. */
   readonly lock: object;
+  /** Runs when the new file is complete. If it throws, an earlier backup stays. */
+  readonly beforeReplacing: () => Promise<void>;
 }
 
 /** Refuses a path that has another file than a backup. */
@@ -37,7 +39,7 @@ export async function assertReplaceable(path: string, shown: string): Promise<vo
 /** The file gets its final name only when it is complete. */
 export async function writeBackup(
   { client, terminal }: OperationContext,
-  { path, passphrase, lock }: BackupOptions,
+  { path, passphrase, lock, beforeReplacing }: BackupOptions,
 ): Promise<void> {
   const signal = terminal.interrupted;
   const { backups } = client.api;
@@ -49,6 +51,7 @@ export async function writeBackup(
         signal,
       });
       await checkBackup(temporary, passphrase);
+      await beforeReplacing();
     });
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;

@@ -68,3 +68,14 @@ async function prompt({ input, errStream, interrupted: signal }: Terminal): Prom
     errStream.write('\n');
   }
 }
+
+/** Prints a generated passphrase before anything depends on it. Throws if standard output does not take it. */
+export async function printPassphrase({ outStream }: Terminal, passphrase: string): Promise<void> {
+  const error = await new Promise<Error | null | undefined>((done) =>
+    outStream.write(`${passphrase}\n`, done),
+  );
+  if (error)
+    throw refused(
+      `Cannot print the new passphrase (${error.message}), so nothing was changed. Send the output to a file, or use --passphrase-file.`,
+    );
+}

@@ -61,6 +61,7 @@ export async function runAs(person: Person, line: readonly string[]): Promise<Ra
     texts[0] += chunk.toString();
     person.onOut?.(chunk.toString());
   });
+  out.on('error', () => undefined);
   err.on('data', (chunk: Buffer) => (texts[1] += chunk.toString()));
   const input = new PassThrough();
   input.end(person.input ?? '');

@@ -132,11 +132,28 @@ describe('backups from the command line', () => {
     const ran = await api.skein(['backup', 'new.backup']);
     assert.equal(ran.code, 0, ran.err);
     assert.match(ran.out, /^\w{5}(-\w{5}){3}\n$/);
-    assert.match(ran.err, /new\.backup holds cluster skein-1 as of .*It is not stored anywhere/s);
+    assert.match(ran.err, /It is not stored anywhere.*new\.backup holds cluster skein-1 as of /s);
     assert.equal(statSync(join(api.directory, 'new.backup')).mode & 0o777, 0o600);
     const environment = { SKEIN_BACKUP_PASSPHRASE: ran.out.trim() };
     const asked = await up({ environment }, '--restore=new.backup');
     assert.match(asked.err, /without a terminal: add --yes if the old machines are gone/);
+  });
+
+  it('keep the earlier file if the new passphrase cannot be printed', async () => {
+    const path = join(api.directory, 'cluster.backup');
+    await api.skein(['backup', 'cluster.backup', '--passphrase-file=passphrase']);
+    const earlier = readFileSync(path);
+    const environment = { SKEIN_KUBECONFIG: join(api.directory, 'kubeconfig') };
+    const person = { directory: api.directory, environment, hasBrokenOutput: true };
+    for (const words of [['cluster.backup'], ['schedule', '/var/backups']]) {
+      const { code, err } = await runAs(person, ['backup', ...words]);
+      assert.equal(code, 1);
+      assert.match(
+        err,
+        /Cannot print the new passphrase \(no space left\), so nothing was changed/,
+      );
+    }
+    assert.deepEqual(readFileSync(path), earlier);
   });
 
   it('come from a peer that holds the keys, if the one that was asked does not', async () => {

@@ -2,7 +2,7 @@
 
 import type { Command, Invocation } from '../../shell/command.ts';
 import { isNotFound, wrongUsage } from '../../shell/failure.ts';
-import { givenPassphrase, passphraseFlag } from '../passphrase-flags.ts';
+import { givenPassphrase, passphraseFlag, printPassphrase } from '../passphrase-flags.ts';
 import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';
 import { lockFor, newPassphrase, type BackupScheduleObject } from '../../../actors/index.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
@@ -60,7 +60,12 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
     ...(args.isSet('freeze') === true && { freeze: true }),
   };
   const { client } = await session();
+  if (given === undefined) await printPassphrase(terminal, passphrase);
   const replaced = await scheduleBackups(client, spec);
+  if (given === undefined)
+    terminal.err(
+      'The backups can only be decrypted with this passphrase, and it cannot be recovered: store it outside the cluster.\n',
+    );
   if (replaced !== undefined) terminal.err(`This replaces the schedule: ${settingsText(replaced)}`);
   if (replaced !== undefined && given === undefined)
     terminal.err(
@@ -68,11 +73,6 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
     );
   terminal.err('The first backup starts now. `skein doctor` reports failed and overdue backups.\n');
   if (spec.volumes === true) terminal.err(await unsavedText(client));
-  if (given !== undefined) return;
-  terminal.err(
-    'The backups can only be decrypted with this passphrase, and it cannot be recovered: store it outside the cluster.\n',
-  );
-  terminal.out(`${passphrase}\n`);
 }
 
 async function schedule(invocation: Invocation): Promise<void> {

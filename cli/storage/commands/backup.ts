@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { EXIT } from '../../shell/failure.ts';
-import { givenPassphrase, passphraseFlag } from '../passphrase-flags.ts';
+import { givenPassphrase, passphraseFlag, printPassphrase } from '../passphrase-flags.ts';
 import { boundClaims } from '../claim-data.ts';
 import type { SavedClaim } from '../frozen-claim.ts';
 import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';
@@ -20,28 +20,25 @@ async function backup({ args, terminal, session }: Invocation): Promise<number> 
   const passphrase = given ?? newPassphrase();
   const lock = await lockFor(passphrase);
   const context = { ...(await session()), terminal };
-  await writeBackup(context, { path, passphrase, lock });
+  const beforeReplacing = async (): Promise<void> => {
+    if (given !== undefined) return;
+    await printPassphrase(terminal, passphrase);
+    terminal.err(
+      'Only this passphrase opens the backup. It is not stored anywhere: keep it in a safe place.\n',
+    );
+  };
+  await writeBackup(context, { path, passphrase, lock, beforeReplacing });
 
   const { cluster, createdAt, revision } = await readBackupLabel(path);
   terminal.err(`${name} holds cluster ${cluster} as of ${createdAt}, revision ${revision}.\n`);
-  try {
-    if (args.isSet('volumes') !== true) {
-      terminal.err(whatIsMissing(await boundClaims(context.client)));
-      return EXIT.done;
-    }
-    const freezes = args.isSet('freeze') === true;
-    const { failed, skipped } = await backUpVolumes(context, { backup: path, passphrase, freezes });
-    terminal.err(whatIsMissing([...failed, ...skipped]));
-    return failed.length > 0 ? EXIT.refused : EXIT.done;
-  } finally {
-    // The file has replaced any earlier backup, so its passphrase is needed whatever fails afterwards.
-    if (given === undefined) {
-      terminal.err(
-        'Only this passphrase opens the backup. It is not stored anywhere: keep it in a safe place.\n',
-      );
-      terminal.out(`${passphrase}\n`);
-    }
+  if (args.isSet('volumes') !== true) {
+    terminal.err(whatIsMissing(await boundClaims(context.client)));
+    return EXIT.done;
   }
+  const freezes = args.isSet('freeze') === true;
+  const { failed, skipped } = await backUpVolumes(context, { backup: path, passphrase, freezes });
+  terminal.err(whatIsMissing([...failed, ...skipped]));
+  return failed.length > 0 ? EXIT.refused : EXIT.done;
 }
 
 function whatIsMissing(claims: readonly SavedClaim[]): string {
