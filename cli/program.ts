@@ -36,20 +36,26 @@ function matchCommand(line: readonly string[]): Found | undefined {
   return undefined;
 }
 
+const subcommandsOf = (word: string | undefined): readonly Command[] =>
+  commands.filter(({ name }) => name.startsWith(`${word} `));
+
 /** Throws advice if there is no such command. */
 function findCommand(line: readonly string[], terminal: Terminal): Found {
   const found = matchCommand(line);
   if (found !== undefined) return found;
-  const [word = ''] = line;
+  const [word = '', verb = '-'] = line;
   const other = kubectlLine(line, terminal);
   if (other !== undefined) {
     const words = '`skein` does not have this command. Use kubectl, which works with any peer:';
     throw new CommandFailure(EXIT.usage, `${words}\n\n  ${other}\n`);
   }
-  const verbs = commands.filter(({ name }) => name.startsWith(`${word} `));
+  const verbs = subcommandsOf(word);
   const quoted = (name: string): string => `\`skein ${name}\``;
   if (verbs.length > 0) {
-    throw wrongUsage(`Specify a subcommand: ${verbs.map(({ name }) => quoted(name)).join(', ')}.`);
+    const wrong = verb.startsWith('-') ? '' : `There is no command "${word} ${verb}". `;
+    throw wrongUsage(
+      `${wrong}Specify a subcommand: ${verbs.map(({ name }) => quoted(name)).join(', ')}.`,
+    );
   }
   const meant = meantCommands(
     line,
@@ -62,7 +68,7 @@ function findCommand(line: readonly string[], terminal: Terminal): Found {
 /** The help of a command, of the commands that begin with a word, or else of the program. */
 function helpAbout(words: readonly string[]): string {
   const { command } = matchCommand(words) ?? {};
-  const verbs = commands.filter(({ name }) => name.startsWith(`${words[0]} `));
+  const verbs = subcommandsOf(words[0]);
   if (command !== undefined) {
     const others = command.name === words[0] ? verbs.map(({ name }) => `  skein ${name}\n`) : [];
     return commandHelp(command) + (others.length === 0 ? '' : `\nSubcommands:\n${others.join('')}`);
@@ -204,6 +210,11 @@ export async function runProgram(line: readonly string[], terminal: Terminal): P
     if (ordered[0] === '--help' || ordered[0] === '-h' || ordered[0]?.startsWith('-')) {
       terminal.out(programHelp(commandGroups));
       return isHelp(line) ? EXIT.done : EXIT.usage;
+    }
+    const isGroup = matchCommand(ordered) === undefined && subcommandsOf(ordered[0]).length > 0;
+    if (isGroup && isHelp(ordered.slice(1, 2))) {
+      terminal.out(helpAbout(ordered));
+      return EXIT.done;
     }
     const found = findCommand(ordered, terminal);
     command = found.command;

@@ -19,7 +19,10 @@ export function processTerminal(): Terminal {
   let outputPolicy: OutputPolicy = 'finish';
   // The reader of our output may stop early, as in `skein drain m1 | head -1`. That is no reason to stop halfway.
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE' && outputPolicy !== 'ignore') process.exitCode = 1;
+    if (error.code !== 'EPIPE' && outputPolicy !== 'ignore' && process.exitCode !== 1) {
+      process.stderr.write(`skein: Cannot write to standard output: ${error.message}.\n`);
+      process.exitCode = 1;
+    }
     if (outputPolicy === 'end') process.exit();
   });
   // Errors of standard error cannot be reported anywhere else.

@@ -110,7 +110,14 @@ describe('a command line', () => {
     const half = await runAs({}, ['rollout']);
     assert.equal(half.code, 2);
     assert.match(half.err, /`skein rollout status`/);
+    assert.match((await runAs({}, ['rollout', 'stats'])).err, /no command "rollout stats"/);
     assert.equal((await runAs({}, [])).code, 2);
+  });
+
+  it('shows the subcommands of a group for --help', async () => {
+    const { code, out } = await runAs({}, ['rollout', '--help']);
+    assert.equal(code, 0);
+    assert.match(out, /rollout status/);
   });
 
   it('shows ten commands without arguments, and the help of one after `help`', async () => {
