@@ -103,7 +103,12 @@ const execIn = ({ run }: Project, pod: Pod, script: string): Promise<string> =>
 const forEachDataFolder = (service: Service, action: string): string =>
   `for path in ${dataPathsOf(service).join(' ')}; do [ -f $path ] || ${action}; done`;
 
-async function checkUrl(project: Project, summary: string, pods: Pods): Promise<void> {
+async function checkUrl(
+  project: Project,
+  summary: string,
+  pods: Pods,
+  curlFlags = '',
+): Promise<void> {
   const [key, portOrHost] = project.application.entrance;
   const row = summary.split('\n').findLast((line) => line.startsWith(`${key} `)) ?? '';
   const urls = (row.match(/\b(https?|tcp):\/\/\S+/g) ?? []).map((text) => new URL(text));
@@ -116,7 +121,7 @@ async function checkUrl(project: Project, summary: string, pods: Pods): Promise<
     typeof portOrHost === 'number'
       ? `http://${url.hostname}:${portOrHost}/`
       : `--insecure --resolve ${portOrHost}:443:${addressOf(1)} ${url.href}`;
-  const response = await project.run(`curl -sS -m 30 ${target}`);
+  const response = await project.run(`curl -sS -m 30 ${curlFlags} ${target}`);
   assert.equal(response.trim(), hostNameOf(pods.get(key)!), `the response of ${url.href}`);
 }
 
@@ -196,7 +201,9 @@ async function checkDeployment(project: Project, summary: string): Promise<void>
   await checkUrl(project, summary, pods);
   await checkNamesAndMarkData(project, pods);
   await checkSecondUp(project, pods);
-  await checkUrl(project, summary, await checkDataSurvives(project, pods));
+  const restarted = await checkDataSurvives(project, pods);
+  // Each machine routes to a new pod a moment after the pod is ready.
+  await checkUrl(project, summary, restarted, '--no-show-error --retry 5 --retry-connrefused');
 }
 
 async function checkRemoval({ run }: Project): Promise<void> {
