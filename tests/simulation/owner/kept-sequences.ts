@@ -137,4 +137,10 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       '`volumes undelete` is refused because a zone that has left still has its standby’s claim',
   },
+  {
+    sequence:
+      '140079 files pg goal: stop pg &; wait 1; unspread @aws; wait stop; start pg &; wait stop; delete files @office; wait stop; evacuate writer @paris; wait 0.3; spread aws,office,paris; wait 3; unspread; evacuate writer @aws &; wait 10; apply files @paris; move office; wait 1; open writer &; wait 3; open writer @aws &; wait 3; evacuate writer; wait stop; spread paris,office; wait stop; move aws &; wait stop; open writer &',
+    found:
+      'a second spread leaves behind the volume of a stopped StatefulSet, which has no claim in its zone',
+  },
 ];

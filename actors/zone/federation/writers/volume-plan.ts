@@ -59,6 +59,7 @@ import { replicationReport } from '../../../objects/federation/writer-status.ts'
 import { affinityTo } from '../../../objects/storage/replicated-volumes.ts';
 import { conflictOf } from '../mirroring/mirror-conflict.ts';
 import { nodeForStandby, nodesWithSpace, type StandbySources } from './standby-nodes.ts';
+import { UNDELETED_FROM } from '../../../objects/storage/volume-trash.ts';
 
 type Volume = Stored<'PersistentVolume'>;
 
@@ -251,9 +252,13 @@ function existingVolume(
   const relocated = mayRelocate ? relocation(facts, primary!, volume) : [];
   if (isStandby(volume) || relocated.length > 0) return relocated;
   const isSpread = spreadOf(records, namespace) !== undefined;
-  const hasClaim =
-    view.get('PersistentVolumeClaim', namespace, volume.spec?.claimRef?.name ?? '') !== undefined;
-  const isWanted = claim !== undefined || (isSpread && hasClaim && !isReleased(volume));
+  const hasClaim = view.get('PersistentVolumeClaim', namespace, claimRef.name ?? '') !== undefined;
+  // A volume that has moved here while its StatefulSet was stopped has data, but no claim yet. An undeleted volume
+  // gets its data before its claim.
+  const awaitsClaim =
+    claimRef.uid === undefined && volume.metadata.annotations?.[UNDELETED_FROM] === undefined;
+  const isInUse = (hasClaim || awaitsClaim) && !isReleased(volume);
+  const isWanted = claim !== undefined || (isSpread && isInUse);
   if (finalizersOf(volume).includes(REPLICATION_FINALIZER))
     return isWanted ? [] : [withoutFinalizer('PersistentVolume', volume, REPLICATION_FINALIZER)];
   return isWanted && !isEnding(volume)
