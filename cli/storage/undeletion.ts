@@ -92,7 +92,9 @@ const nameTaken = ({ namespace, name }: UndeleteOptions): Error =>
     `Claim ${namespace}/${name} exists, so nothing was changed. To replace its data, choose a copy from \`skein volumes trash\`, delete the claim, and add --copy ID. To get a copy beside it, add --as ${name}-undeleted.`,
   );
 
-/** What is left of the deleted claim in the zones. Throws if the name belongs to a claim that stays. */
+const NAME_TAKEN = 'a claim of this name exists';
+
+/** What is left of the deleted claim in the zones, or `NAME_TAKEN` for a claim that nobody seems to have deleted. */
 async function remainsIn(
   zones: Trash['zones'],
   options: UndeleteOptions,
@@ -113,7 +115,7 @@ async function remainsIn(
   }
   for (const { client } of holders.filter(({ isLeftOver }) => !isLeftOver)) {
     const path = client.api.persistentVolumeClaims(namespace).path(name);
-    if ((await findOriginal(client, path)) !== undefined) throw nameTaken(options);
+    if ((await findOriginal(client, path)) !== undefined) return NAME_TAKEN;
   }
   return (
     holders[0] && `zone ${holders[0].zone} has not learned of the deletion of ${namespace}/${name}`
@@ -128,9 +130,14 @@ async function settledTrash(
 ): Promise<Trash> {
   let trash = await readTrash(context);
   if (begunCopy(trash, options) !== undefined) return trash;
+  let remains: string | undefined;
   await until(async () => {
+    const previous = remains;
+    remains = await remainsIn(trash.zones, options);
+    // A zone that learns of the deletion between two requests shows a claim that stays, but only once.
+    if (remains === NAME_TAKEN && previous === NAME_TAKEN) throw nameTaken(options);
+    if (remains === NAME_TAKEN) return remains;
     // The trash is read last, so that it has the volume of a claim that is gone.
-    const remains = await remainsIn(trash.zones, options);
     trash = await readTrash(context);
     const name = `${options.namespace}/${options.name}`;
     if (trash.pending.some(({ claim, isLive }) => isLive && claim === name))

@@ -14,6 +14,7 @@ import { storeKey } from '../store/object-keys.ts';
 import { mirrorModeOf } from './mirrored-kinds.ts';
 import { spreadOf, zonesPrefix } from './charter.ts';
 import { isWritingZone, primaryOfWorkload } from './primary-record.ts';
+import { deletedStatefulSets } from './writer-status.ts';
 
 export const originsPrefix = `${zonesPrefix}origins`;
 
@@ -64,8 +65,11 @@ export const originOf = (view: Records, at: string): number | undefined =>
 export function runsElsewhere(view: Records, key: ObjectKey): boolean {
   if (mirrorModeOf(key.kind) !== 'home') return false;
   const primary = primaryOfWorkload(view, key);
-  if (primary !== undefined) return !isWritingZone(view, primary);
   const origin = readOrigin(view, storeKey(key));
+  if (primary !== undefined) {
+    const isBeingUnlisted = deletedStatefulSets(view, key.namespace).includes(key.name);
+    return !isWritingZone(view, primary) || (isBeingUnlisted && origin !== undefined);
+  }
   if (origin === undefined) return false;
   // The mirror of a namespace that this zone has left is about to be removed.
   return origin.isActedOnHere !== true || spreadOf(view, key.namespace) === undefined;

@@ -8,7 +8,7 @@ import { isActive } from '../../kinds/skein/placement-confirmation.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import type { ObjectView } from '../objects.ts';
 import { protectCommand } from '../storage/survival-goal.ts';
-import { charterOf, spreadOf, type Takeover, type PrimaryRecord } from './charter.ts';
+import { charterOf, ownZone, spreadOf, type Takeover, type PrimaryRecord } from './charter.ts';
 import { isZoneLost } from './failover-records.ts';
 import { namespaceReport, reportedName, type NamespaceReport } from './namespace-reports.ts';
 import { failoverObstacle, geoWorkloads, moveObstacle } from './writer-workloads.ts';
@@ -26,6 +26,8 @@ type Records = Pick<StoreView, 'get'>;
 
 /** The most claims that a report names. */
 export const CLAIMS_LIMIT = 256;
+/** The most StatefulSets that leave the record in one change. Each needs a comparison in the report's transaction. */
+export const UNLISTING_LIMIT = 32;
 
 const zoneReport = z.object({
   /** No node of the zone could hold one of the volumes. */
@@ -46,12 +48,20 @@ const zoneReport = z.object({
   unreplicated: z.array(reportedName).max(16).readonly().optional(),
   /** A claim that got its volume in this zone before the zones had agreed on another primary zone. */
   unlisted: reportedName.optional(),
+  /**
+   * From the primary zone: the deleted StatefulSets that it is taking off the record. The home zone will run a new one of
+   * the same name, so the primary zone must not start it in the meantime.
+   */
+  deletedStatefulSets: z.array(reportedName).max(UNLISTING_LIMIT).readonly().optional(),
 });
 export type ReplicationReport = z.infer<typeof zoneReport>;
 export const replicationReport: NamespaceReport<ReplicationReport> = namespaceReport(
   'writers',
   zoneReport,
 );
+
+export const deletedStatefulSets = (records: Records, namespace: string): readonly string[] =>
+  replicationReport.read(records, ownZone(records) ?? '', namespace)?.deletedStatefulSets ?? [];
 
 /** A zone whose volume the primary record lacks. Its pods can start, and it is replicated, once that zone is the primary. */
 export function unlistedVolumeOf(

@@ -143,4 +143,15 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       'a second spread leaves behind the volume of a stopped StatefulSet, which has no claim in its zone',
   },
+  {
+    sequence:
+      '150222 files pg goal machines=3,3,3: retire writer @office; wait stop; failover; wait 1; restart files @office; failover &; wait 0.3; delete files &; wait stop; start-over undelete @aws &; wait 10',
+    found: '`volumes undelete` is refused by a zone that learns of the deletion in that moment',
+  },
+  {
+    sequence:
+      '150434 files pg goal machines=3,3,3 real-timeouts: off paris 50; wait 15; spread office @aws; wait 15; off writer 5; wait end-1; off writer 650; wait end-1; off office 20; wait end+15; start-over; wait 15',
+    found:
+      'a primary zone starts a new StatefulSet while it takes a deleted one of that name off its record',
+  },
 ];

@@ -207,6 +207,9 @@ function createStep(
   { key: storeKey, revision }: Change,
 ): MirrorStep | string {
   const { kind, namespace } = key;
+  // The object belongs to a new namespace of that name, and would be deleted with the old one.
+  if (isEnding(here.view.get('Namespace', '', namespace) ?? {}) && !isEnding(original))
+    return `Namespace ${namespace} is still being deleted in this zone`;
   const mirror = mirrorOf(here.view.kinds(), kind, original, undefined);
   if (typeof mirror === 'string') return mirror;
   const { object, compare, success } =

@@ -20,6 +20,7 @@ import { updateRecord } from '../../../objects/federation/zone-records.ts';
 import type { Objects, ObjectWrite } from '../../../objects/objects.ts';
 import { requestVolumeStatuses } from '../../../objects/storage/geo-protocol.ts';
 import { isDroppedStandby, nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
+import { storeKey } from '../../../objects/store/object-keys.ts';
 import type { Note } from '../../duties/controller.ts';
 import { lockCompare, type DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
@@ -223,8 +224,15 @@ export function createNamespaceStep(
     return names.filter((name) => nowMs - misplacedSinceMs.get(name)! >= standbyTimeoutMs);
   }
 
-  const write = async (writes: readonly ObjectWrite[], report: ReturnType<typeof updateRecord>) => {
-    const compare = [lockCompare(deps.lock), unchangedKey(records, charterKey)];
+  const write = async (
+    writes: readonly ObjectWrite[],
+    report: ReturnType<typeof updateRecord>,
+    unchangedKeys: readonly string[] = [],
+  ): Promise<boolean> => {
+    const compare = [
+      lockCompare(deps.lock),
+      ...[charterKey, ...unchangedKeys].map((key) => unchangedKey(records, key)),
+    ];
     const written = await objects.write(
       writes,
       { compare, success: report },
@@ -348,7 +356,11 @@ export function createNamespaceStep(
     const writes = nextObjectWrites(facts, { nowMs: clock.wallMs(), random });
     const content = spreadOf(records, namespace) && zoneReportOf(facts, seen.present);
     const report = updateRecord(records, replicationReport.key(self, namespace), content);
-    if (writes.length + report.length > 0 && (await write(writes, report))) return 0;
+    // A StatefulSet that is created before the report is stored may have pods already.
+    const setKeys = (content?.deletedStatefulSets ?? []).map((name) =>
+      storeKey({ kind: 'StatefulSet', namespace, name }),
+    );
+    if (writes.length + report.length > 0 && (await write(writes, report, setKeys))) return 0;
     const known = primaryIn(charter, namespace);
     if (known === undefined || known.zone === self) await stepAsPrimary(charter, known, seen);
     else if (standbysOf(known).includes(self) && (await stepAsStandby(charter, known, seen)))

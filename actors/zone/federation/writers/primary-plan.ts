@@ -18,7 +18,11 @@ import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { isMirrorable } from '../../../objects/federation/mirrored-kinds.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
-import { replicationReport, unlistedVolumeOf } from '../../../objects/federation/writer-status.ts';
+import {
+  deletedStatefulSets,
+  replicationReport,
+  unlistedVolumeOf,
+} from '../../../objects/federation/writer-status.ts';
 import {
   failoverObstacle,
   geoWorkloads,
@@ -265,20 +269,23 @@ export function desiredPrimary(facts: PrimaryFacts, charter: Charter): PrimaryRe
   if (isSpreadEnding(facts) && (known === undefined || isSelfContained(facts, known)))
     return undefined;
   const workloads = geoWorkloads(view, namespace, known);
-  const follows = (set: Stored<'StatefulSet'>): boolean => {
+  const listed = known?.statefulSets ?? [];
+  const isAdded = (set: Stored<'StatefulSet'>): boolean => {
     const { name } = set.metadata;
-    // A listed StatefulSet stays listed, or the home zone would start it beside its pods here.
-    if (known?.statefulSets.includes(name) === true) return true;
+    if (listed.includes(name)) return false;
     const runsIn = runningZone(records, 'StatefulSet', set) ?? self;
     const workload = workloads.find((one) => one.kind === 'StatefulSet' && one.name === name);
     const isFree = (claim: string): boolean =>
       hasYielded(records, runsIn, { namespace, name: claim }, { zone: self, claims });
     return workload?.claims.some(isFree) === true;
   };
-  const statefulSets = view
-    .list('StatefulSet', namespace)
-    .filter(follows)
-    .map(({ metadata }) => metadata.name);
+  const added = view.list('StatefulSet', namespace).filter(isAdded);
+  // A StatefulSet stays listed until this zone has stopped acting on its name, or the home zone would start it too.
+  const deleted = deletedStatefulSets(records, namespace);
+  const statefulSets = [
+    ...listed.filter((name) => !deleted.includes(name)),
+    ...added.map(({ metadata }) => metadata.name),
+  ].sort();
   if (Object.keys(claims).length === 0 && (known === undefined || statefulSets.length === 0))
     return undefined;
   const standby = standbyOf(facts, charter, known?.standby);

@@ -9,7 +9,12 @@ import {
   standbysOf,
   UNREPLICATED_FROM,
 } from '../../../objects/federation/primary-record.ts';
-import { CLAIMS_LIMIT, type ReplicationReport } from '../../../objects/federation/writer-status.ts';
+import {
+  CLAIMS_LIMIT,
+  deletedStatefulSets,
+  UNLISTING_LIMIT,
+  type ReplicationReport,
+} from '../../../objects/federation/writer-status.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import { isStandby, nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import { nodeForStandby, nodesWithSpace, standbyObstacle } from './standby-nodes.ts';
@@ -54,6 +59,21 @@ const lostNodeOf = ({ view }: VolumeFacts, { claims }: PrimaryRecord): string | 
     .map((volume) => nodeOfGeoVolume(volume) ?? '')
     .find((node) => !isNodeReady(view.get('Node', '', node) ?? {}));
 
+/** A name stays in the report until the record lacks it, because a proposal that has timed out may still be accepted. */
+function statefulSetsToUnlist(
+  { view, records, namespace }: VolumeFacts,
+  { statefulSets }: PrimaryRecord,
+): readonly string[] {
+  const reported = deletedStatefulSets(records, namespace);
+  const isDeleted = (name: string): boolean =>
+    view.get('StatefulSet', namespace, name) === undefined;
+  const names = [
+    ...reported.filter((name) => statefulSets.includes(name)),
+    ...statefulSets.filter(isDeleted),
+  ];
+  return [...new Set(names)].slice(0, UNLISTING_LIMIT);
+}
+
 /** Whether the primary zone should choose another standby. */
 const lacksSpace = (facts: VolumeFacts, primary: PrimaryRecord): boolean =>
   Object.entries(primary.claims).some(([name, claim]) =>
@@ -97,6 +117,7 @@ export function zoneReportOf(
     .slice(0, CLAIMS_LIMIT);
   const lostNode = isPrimary ? lostNodeOf(facts, primary) : undefined;
   const unlisted = primary === undefined || isPrimary ? undefined : unlistedClaim(facts, primary);
+  const deleted = isPrimary ? statefulSetsToUnlist(facts, primary) : [];
   const report: ReplicationReport = {
     ...(primary !== undefined &&
       standbysOf(primary).includes(self) &&
@@ -106,6 +127,7 @@ export function zoneReportOf(
     ...(lostNode !== undefined && { lostNode }),
     ...(unreplicated.length > 0 && { unreplicated }),
     ...(unlisted !== undefined && { unlisted }),
+    ...(deleted.length > 0 && { deletedStatefulSets: deleted }),
   };
   return Object.keys(report).length === 0 ? undefined : report;
 }
