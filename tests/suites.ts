@@ -163,6 +163,7 @@ export const PARTS: readonly Part[] = [
       ],
       [
         'cli/backup',
+        'cli/restore',
         'cli/compose/public-projects',
         'cli/compose/checks',
         'cli/compose/successors',

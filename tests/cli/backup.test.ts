@@ -1,128 +1,23 @@
 // `skein backup` against the real API, and the inputs that `skein up --restore` refuses.
 
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { writeFile } from 'node:fs/promises';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Readable } from 'node:stream';
-import { setTimeout as delay } from 'node:timers/promises';
-import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
-import { lockFor, readBackupLabel, sealVolume } from '../../actors/index.ts';
-import type { Objects } from '../../actors/objects/objects.ts';
-import { createObjects } from '../../actors/objects/store/object-store.ts';
-import { backups } from '../../actors/resources/backup/backup-resource.ts';
+import { lockFor } from '../../actors/index.ts';
 import { clientOf } from '../../cli/machines/demo/demo-cluster.ts';
 import { readKubeconfig } from '../../cli/client/kubeconfig/kubeconfig.ts';
-import { encodeCommand } from '../../consensus/store/command.ts';
-import { createStateMachine, type StateMachine } from '../../consensus/store/state-machine.ts';
-import { createRingLogger, createSystemClock } from '../../runtime/index.ts';
 import { as } from '../actors/api/api-fixture.ts';
-import { createMemoryStore, type MemoryStore } from '../actors/objects/memory-store.ts';
-import { runAs, startApiServer, type ApiServer, type Person, type Ran } from './api-server.ts';
+import { runAs, type ApiServer, type Person, type Ran } from './api-server.ts';
 import { until } from '../until.ts';
-
-const PASSPHRASE = 'a passphrase for tests';
-const authority = { membershipSeed: Buffer.alloc(32, 1), api: { certificate: 'c', key: 'k' } };
-const member = {
-  peer: 'here',
-  name: 'old',
-  zone: 'z',
-  sealingKey: '',
-  admittedAtMs: 0,
-  addresses: ['192.0.2.1:7460'],
-};
-const cluster = { name: 'skein-1', membershipKey: '', apiAuthority: 'c' };
-
-/** A replica's state with what the store in memory has. */
-function stateOf({ view }: MemoryStore): StateMachine {
-  const machine = createStateMachine();
-  for (const { key, value } of view.range('/', '0').kvs) {
-    const transaction = { compare: [], success: [{ type: 'put', key, value }] } as const;
-    machine.apply(machine.appliedIndex() + 1, encodeCommand({ type: 'transaction', transaction }));
-  }
-  return machine;
-}
-
-/** With a pod of the Deployment, as its controllers would make it. */
-const SHOP = `
-{apiVersion: v1, kind: Namespace, metadata: {name: shop}}
----
-{apiVersion: v1, kind: ConfigMap, metadata: {name: settings, namespace: shop}, data: {colour: blue}}
----
-apiVersion: v1
-kind: Service
-metadata: { name: web, namespace: shop }
-spec: { type: NodePort, selector: { app: web }, ports: [{ port: 80, nodePort: 30080 }] }
----
-apiVersion: batch/v1
-kind: Job
-metadata: { name: once, namespace: shop }
-spec: { template: { spec: { restartPolicy: Never, containers: [{ name: main, image: none }] } } }
----
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata: { name: data, namespace: shop }
-spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }
----
-apiVersion: v1
-kind: Pod
-metadata:
-  name: web-1
-  namespace: shop
-  ownerReferences: [{ apiVersion: apps/v1, kind: ReplicaSet, name: web, uid: r, controller: true }]
-spec: { containers: [{ name: main, image: none }] }
-`;
+import { endHolder, PASSPHRASE, startBackupServer, type BackupServer } from './backup-server.ts';
 
 describe('backups from the command line', () => {
   let api: ApiServer;
-  let objects: Objects;
-  let holds = true;
-  let breaksOff = false;
-  let isEndless = false;
-  /** The timers of those who wait for a reader. */
-  const unread = new Set<() => void>();
+  let faults: BackupServer['faults'];
+  let unread: BackupServer['unread'];
 
-  before(async () => {
-    const store = createMemoryStore();
-    objects = createObjects(store);
-    const put = (key: string, value: object) =>
-      ({ type: 'put', key, value: JSON.stringify(value) }) as const;
-    const success = [put('/skein/cluster', cluster), put('/skein/peers/here', member)];
-    store.apply({ compare: [], success });
-    const snapshot = function* () {
-      yield* stateOf(store).snapshot();
-      while (isEndless) yield randomBytes(1 << 20);
-      if (breaksOff) throw new Error('the peer ends');
-    };
-    const source = {
-      parts: {
-        store,
-        objects,
-        zoneLog: { snapshot } as never,
-        mesh: { member: () => undefined } as never,
-        secretKeys: undefined,
-      },
-      zone: 'default',
-      authority: () => (holds ? authority : undefined),
-      clock: {
-        ...createSystemClock(),
-        setTimer: (_delayMs: number, fire: () => void) => {
-          unread.add(fire);
-          return { cancel: () => void unread.delete(fire) };
-        },
-      },
-      log: createRingLogger(createSystemClock(), 10),
-      // The same peer, which has it from now on.
-      holderApi: () => {
-        holds = true;
-        return api.server;
-      },
-    };
-    api = await startApiServer({ store, extras: [backups(source)] });
-    writeFileSync(join(api.directory, 'passphrase'), PASSPHRASE);
-  });
+  before(async () => void ({ api, faults, unread } = await startBackupServer()));
   after(() => api.close());
 
   const up = (person: Person, ...words: readonly string[]): Promise<Ran> =>
@@ -157,19 +52,19 @@ describe('backups from the command line', () => {
   });
 
   it('come from a peer that holds the keys, if the one that was asked does not', async () => {
-    holds = false;
+    faults.lacksKeys = true;
     const ran = await api.skein(['backup', 'cluster.backup', '--passphrase-file=passphrase']);
     assert.deepEqual([ran.code, ran.out], [0, ''], ran.err);
-    assert.ok(holds);
+    assert.ok(!faults.lacksKeys);
   });
 
   it('replace an older one as a whole, and never another file', async () => {
     const line = ['backup', 'cluster.backup', '--passphrase-file=passphrase'];
     const path = join(api.directory, 'cluster.backup');
     const earlier = readFileSync(path);
-    breaksOff = true;
+    faults.breaksOff = true;
     const broken = await api.skein(line);
-    breaksOff = false;
+    faults.breaksOff = false;
     assert.equal(broken.code, 3);
     assert.match(
       broken.err,
@@ -192,13 +87,13 @@ describe('backups from the command line', () => {
     const client = clientOf(access!);
     const body = { spec: { lock: await lockFor(PASSPHRASE) } };
     const ask = () => client.stream({ method: 'POST', path: '/apis/skein.dev/v1/backups', body });
-    isEndless = true;
+    faults.isEndless = true;
     const stalled = [await ask(), await ask()];
     await assert.rejects(ask(), /this peer is already sending 2 backups: try again later/);
     // Both wait for their readers, who have not taken a byte.
     await until('both backups wait for their readers', () => unread.size >= 2);
     for (const fire of unread) fire();
-    isEndless = false;
+    faults.isEndless = false;
     for (const answer of stalled) {
       await assert.rejects(once(answer.resume(), 'end'), { code: 'ECONNRESET' });
     }
@@ -206,87 +101,8 @@ describe('backups from the command line', () => {
     client.close();
   });
 
-  it('restore deleted objects, and leave existing ones alone', async () => {
-    const skein = async (line: readonly string[], input = ''): Promise<string> => {
-      const ran = await api.skein(line, input);
-      assert.equal(ran.code, 0, ran.err);
-      return ran.out;
-    };
-    const file = ['shop.backup', '--passphrase-file=passphrase'];
-    const kinds = 'configmaps,services,jobs,pods';
-    await skein(['apply', '-f', '-'], SHOP);
-    await skein(['backup', ...file]);
-    await skein(['delete', kinds, '--all', '-n', 'shop', '--wait=false']);
-    const settings = 'data: {colour: red}';
-    const changed = `{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, ${settings}}`;
-    await skein(['apply', '-n', 'shop', '-f', '-'], changed);
-
-    const restore = ['restore', ...file, '-n', 'shop'];
-    const told = await skein([...restore, '--dry-run']);
-    assert.match(told, /^service\/web restored \(dry run\)$/m);
-    assert.equal(await skein(['get', 'services', '-n', 'shop', '-o', 'name']), '');
-    const restored = await skein(restore);
-    assert.deepEqual(restored.trim().split('\n').sort(), [
-      'configmap/settings already exists, left unchanged',
-      'job.batch/once restored',
-      'namespace/shop already exists, left unchanged',
-      'persistentvolumeclaim/data already exists, left unchanged',
-      'service/web restored',
-    ]);
-    const colour = ['get', 'cm', 'settings', '-n', 'shop', '-o', 'jsonpath={.data.colour}'];
-    assert.equal(await skein(colour), 'red');
-    const one = await skein([...restore, 'configmap/settings', '--overwrite']);
-    assert.equal(one, 'configmap/settings overwritten\n');
-    assert.equal(await skein(colour), 'blue');
-    const missing = await api.skein([...restore, 'configmap/settings', 'secret/none']);
-    assert.match(missing.err, /does not have Secret none in namespace shop\. Nothing was changed/);
-  });
-
-  it('restore objects that predate a validation rule, and report the violation', async () => {
-    const containers = [{ name: 'main', image: 'none', restartPolicy: 'never' }];
-    const ephemeralContainers = [{ name: 'look', image: 'none' }];
-    const metadata = { name: 'old', namespace: 'earlier' };
-    const pod = {
-      apiVersion: 'v1',
-      kind: 'Pod',
-      metadata,
-      spec: { containers, ephemeralContainers },
-    };
-    await api.skein(['create', 'namespace', 'earlier']);
-    const skein = (...words: string[]): Promise<Ran> => api.skein([...words, '-n', 'earlier']);
-    const object = { ...pod, metadata: { ...metadata, uid: 'old' } };
-    assert.ok((await objects.write([{ type: 'create', kind: 'Pod', object }])).ok);
-    const file = ['old.backup', '--passphrase-file=passphrase'];
-    await api.skein(['backup', ...file]);
-    await skein('delete', 'pod/old');
-
-    const restored = await skein('restore', ...file, 'pod/old');
-    assert.equal(restored.out, 'pod/old restored\n', restored.err);
-    assert.match(
-      restored.err,
-      /accepted, although no longer valid: spec.containers\[0\].restartPolicy/,
-    );
-    const policy = await skein('get', 'pod/old', '-o=jsonpath={.spec.containers[0].restartPolicy}');
-    assert.equal(policy.out, 'never');
-  });
-
-  /** The pod that has a claim for the command, which then ends. */
-  const endHolder = async (): Promise<Pod> => {
-    const pods = '/api/v1/namespaces/shop/pods';
-    for (;;) {
-      const { items } = (await api.fixture.json('GET', pods)) as { readonly items: Pod[] };
-      const holder = items.find(
-        ({ metadata }) => metadata?.name?.startsWith('skein-holds-') && !metadata.deletionTimestamp,
-      );
-      if (holder !== undefined) {
-        await api.fixture.json('DELETE', `${pods}/${holder.metadata?.name}`);
-        return holder;
-      }
-      await delay(20);
-    }
-  };
-
   it('read a claim on the machine where it is in use', async () => {
+    await api.skein(['create', 'namespace', 'shop']);
     const manifest = `
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -308,50 +124,8 @@ spec:
     const pod = await api.fixture.json('GET', path);
     await api.fixture.json('PUT', `${path}/status`, { ...pod, status });
     const saving = api.skein(['backup', 'used', '--volumes', '--passphrase-file=passphrase']);
-    assert.equal((await endHolder()).spec?.nodeName, 'one');
+    assert.equal((await endHolder(api)).spec?.nodeName, 'one');
     assert.match((await saving).err, /Failed to save claim shop\/used/);
-  });
-
-  it('let no pod start without its data', async () => {
-    const restore = ['restore', 'shop.backup', '--passphrase-file=passphrase', '-n', 'shop'];
-    const deleted = await api.skein(['delete', 'pvc,jobs', '--all', '-n', 'shop', '--wait=false']);
-    assert.equal(deleted.code, 0, deleted.err);
-    const claim = '/api/v1/namespaces/shop/persistentvolumeclaims/data';
-    const read = async () => (await api.fixture.json('GET', claim)) as PersistentVolumeClaim;
-    /** As controllers do once nobody uses it. */
-    const free = async (): Promise<void> => {
-      const { metadata, ...rest } = await read();
-      await api.fixture.json('PUT', claim, { ...rest, metadata: { ...metadata, finalizers: [] } });
-    };
-    await free();
-    mkdirSync(join(api.directory, 'shop.backup.volumes'));
-    writeFileSync(join(api.directory, 'shop.backup.volumes', 'shop.data'), 'broken');
-    const ran = await api.skein(restore);
-    assert.equal(ran.code, 1, ran.err);
-    assert.match(ran.err, /persistentvolumeclaim\/data did not get its data: .* is not a backup/);
-    assert.match(ran.err, /Nothing after it was restored\. It was deleted again\./);
-    assert.match(ran.err, /To restore without this data, move .*shop\.data away/);
-    assert.notEqual((await read()).metadata?.deletionTimestamp, undefined);
-    // A retry finds the claim still being deleted.
-    assert.match(
-      (await api.skein(restore)).err,
-      /still being deleted.*\nNothing after it was restored/,
-    );
-    assert.equal((await api.skein(['get', 'jobs', '-n', 'shop', '-o', 'name'])).out, '');
-
-    await free();
-    const backup = join(api.directory, 'shop.backup');
-    const seal = { label: await readBackupLabel(backup), lock: await lockFor(PASSPHRASE) };
-    const sealed = sealVolume(seal, { namespace: 'shop', claim: 'data' }, Readable.from([]));
-    await writeFile(join(`${backup}.volumes`, 'shop.data'), sealed);
-    const again = api.skein(restore);
-    // Where it goes, the volume is made, and those who use it must be able to follow.
-    const { tolerations = [] } = (await endHolder()).spec ?? {};
-    assert.deepEqual(
-      tolerations.filter(({ key = '' }) => key === ''),
-      [],
-    );
-    assert.equal((await again).code, 1);
   });
 
   it('are for administrators, whatever a role says of this resource', async () => {
