@@ -65,6 +65,10 @@ export async function bridgeCommandSpdy(
 /** Resolves once everything was written. */
 async function join(opened: ReadonlyMap<string, Duplex>, command: SpdyCommand): Promise<void> {
   const { session } = command;
+  const errorStream = opened.get('error')!;
+  // kubectl takes an empty error stream for success, even if the connection broke. A Status that has begun is invalid
+  // until it is complete.
+  if (command.protocol === 'v4.channel.k8s.io') errorStream.write(' ');
   takeInput(opened.get('stdin'), session);
   takeSizes(opened.get('resize'), session);
   const outputs = [
@@ -73,7 +77,6 @@ async function join(opened: ReadonlyMap<string, Duplex>, command: SpdyCommand): 
   ];
   const exited = await session.exited;
   if (exited.ok) await Promise.all(outputs);
-  const errorStream = opened.get('error')!;
   errorStream.resume();
   errorStream.write(exitMessage(exited, command.protocol));
   for (const stream of opened.values()) stream.end();
