@@ -154,4 +154,10 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       'a primary zone starts a new StatefulSet while it takes a deleted one of that name off its record',
   },
+  {
+    sequence:
+      '160233 files goal: lost paris &; wait stop; goal zone; failover @office; isolate aws-p01 120; wait end-1; isolate office 20; wait end-1; writers move @aws; wait stop; failover &; wait stop; freeze writer-machine 5; wait end-1; off office-p01 50; wait 3; erase files; wait 10',
+    found:
+      'a failover that was under way when the home zone returned blocks every later change of the charter',
+  },
 ];

@@ -15,7 +15,7 @@ import { compareCharters, stampOf } from './lineage.ts';
 import type { NextCharter } from './next-charter.ts';
 import { electorateAfter, isQuorum, type Electorate } from '../../../objects/federation/quorum.ts';
 import { isNotFenced, NOT_FENCED } from './takeover-rule.ts';
-import { isAfter } from './vote.ts';
+import { isAfter, zonesLosingHomes } from './vote.ts';
 import type { Accepted, Ballot, Proposal, VoteAnswer, VoteRequest } from './vote.ts';
 
 export interface CharterRound {
@@ -106,7 +106,7 @@ function handlePromises(round: CharterRound): RoundTransition {
   // If only a minority accepted the proposal, it would block every later change until its voters respond.
   if (!isQuorum(next.value.charter, promised))
     return [round, waitOrRefuse(round, next.value.charter)];
-  const proposal = { by: left?.by ?? self, ...next.value };
+  const proposal = { by: left === undefined ? self : completerOf(base, left, self), ...next.value };
   const { by, charter } = proposal;
   const request = { type: 'accept', ballot: round.ballot, base, by, charter } as const;
   const gives = by === self ? handedOverNamespaces(base, charter, self) : [];
@@ -114,6 +114,16 @@ function handlePromises(round: CharterRound): RoundTransition {
     { ...round, proposal, answers: new Map() },
     { type: 'ask', request, gives },
   ];
+}
+
+/**
+ * The zone in whose name an incomplete proposal is completed. A home zone that finds its own failover makes that a
+ * handover, which also the voters that have heard from it accept.
+ */
+function completerOf(base: Charter, left: Proposal, self: string): string {
+  const isOwnFailover = zonesLosingHomes(base, left).includes(self);
+  const losingOthers = zonesLosingHomes(base, { ...left, by: self });
+  return isOwnFailover && !losingOthers.includes(left.by) ? self : left.by;
 }
 
 /** The latest charter that some zone has accepted and that is not known to be decided. */

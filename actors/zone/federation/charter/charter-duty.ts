@@ -73,6 +73,8 @@ interface CharterState extends CharterDutyArguments {
   readonly isWriting: boolean;
   /** The charter version at which this zone last asked for the newer charters that other zones reportedly know. */
   readonly aheadVersion: number;
+  /** The charter version beyond which another zone has accepted a proposal, as its last lease showed. */
+  readonly openVersion: number | undefined;
   /** Since when the charter has needed a repair. */
   readonly flawedSinceMs: number | undefined;
   readonly isChanging: boolean;
@@ -145,7 +147,8 @@ function renewed(
   }
   const untilMs = sureUntilMs(askedAtMs, outcome.value, charter) ?? 0;
   const held = new Map(state.held).set(zone, Math.max(untilMs, state.held.get(zone) ?? 0));
-  return runCheck({ ...state, held }, ctx);
+  const openVersion = newest > charter.version ? charter.version : state.openVersion;
+  return runCheck({ ...state, held, openVersion }, ctx);
 }
 
 /** The next transaction that this zone has to write. They are written one at a time. */
@@ -203,6 +206,10 @@ function runCheck(before: CharterState, ctx: CharterContext): CharterState {
   return repairIfDue({ ...state, aheadVersion: charter.version }, at, ctx);
 }
 
+/** Whether a change is incomplete. That of another zone matters too: it may be a failover that only this zone can end. */
+const isIncomplete = ({ store, openVersion }: CharterState, charter: Charter): boolean =>
+  isUnfinished(store.view) || openVersion === charter.version;
+
 /** Zones take turns to repair the charter, so that they do not outbid each other. */
 function repairIfDue(
   state: CharterState,
@@ -212,7 +219,7 @@ function repairIfDue(
   const { view } = state.store;
   const observations = observationsIn(view, ctx.clock.wallMs());
   const isFlawed =
-    isUnfinished(view) ||
+    isIncomplete(state, charter) ||
     hasLeavingHome(charter, observations) ||
     nextRepair(charter, observations, { followed: new Map() }) !== undefined;
   if (!isFlawed) return { ...state, flawedSinceMs: undefined, failures: 0, restsUntilMs: 0 };
@@ -231,10 +238,11 @@ function repairIfDue(
 }
 
 async function repairCharter(
-  { store, rpc, server, charter: client }: CharterState,
+  state: CharterState,
   reachable: readonly string[],
   { clock }: CharterContext,
 ): Promise<Result<Charter>> {
+  const { store, rpc, server, charter: client } = state;
   const { view } = store;
   const followed = new Map<string, MirrorProgressByHome>([
     [ownZone(view) ?? '', server.followed()],
@@ -254,10 +262,10 @@ async function repairCharter(
     const next = nextRepair(charter, observations, { followed });
     if (next !== undefined) return ok(next);
     // Proposing the unchanged charter clears a proposal that a minority accepted and no other zone will accept.
-    return isUnfinished(view) ? ok(charter) : NOTHING;
+    return isIncomplete(state, charter) ? ok(charter) : NOTHING;
   };
   const known = charterOf(view);
-  if (known === undefined || (!isUnfinished(view) && !edit(known).ok)) return NOTHING;
+  if (known === undefined || !edit(known).ok) return NOTHING;
   // Requesting votes costs a write, which is wasted without a quorum of zones.
   const hasQuorum = isQuorum(electorateAfter(known), new Set(followed.keys()));
   return hasQuorum ? client.change(edit) : TOO_FEW;
@@ -294,6 +302,7 @@ const charterActor: Actor<CharterMessage, CharterState, CharterDutyArguments> = 
       watch: undefined,
       isWriting: false,
       aheadVersion: 0,
+      openVersion: undefined,
       flawedSinceMs: undefined,
       isChanging: false,
       failures: 0,

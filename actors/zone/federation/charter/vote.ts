@@ -6,6 +6,7 @@
 //
 // The vote is one key. Each change compares that key, so any peer of the zone may answer, even several at once.
 
+import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type {
   Operation,
@@ -213,7 +214,10 @@ function accept(view: Records, known: Charter, base: Charter, accepted: Accepted
     return unable('the proposed charter is not the successor of the previous charter');
   }
   const isBehind = base.version !== known.version || base.epoch !== known.epoch;
-  const taken = zonesLosingHomes(base, accepted);
+  // A charter that may have been decided must be completed, also if its former home zone has returned. The leases that
+  // this zone has granted since it first accepted the charter are void.
+  const isRepeated = isDeepStrictEqual(voteOf(view)?.accepted?.charter, charter);
+  const taken = isRepeated ? [] : zonesLosingHomes(base, accepted);
   const reachable = taken.filter(
     (zone) =>
       (isBehind && haveVotersChanged(known, base)) || view.get(unreachableKey(zone)) === undefined,

@@ -10,7 +10,7 @@ import {
   takeoverConditions,
   writerGrantKey,
 } from '../../../../../actors/zone/federation/charter/takeover-rule.ts';
-import { decideVote } from '../../../../../actors/zone/federation/charter/vote.ts';
+import { decideVote, voteKey } from '../../../../../actors/zone/federation/charter/vote.ts';
 import { recordsOf } from '../../../objects/view-of.ts';
 
 const charterWith = (primary: Pick<PrimaryRecord, 'zone' | 'takeover'>): Charter => ({
@@ -42,6 +42,20 @@ describe('a voting zone', () => {
       decideVote(recordsOf({ [ownZoneKey]: 'c', [charterKey]: base, ...more }), request).answer
         .type;
     deepEqual([answerWith({}), answerWith({ [unreachableKey('a')]: '' })], ['heard', 'accepted']);
+
+    // Once accepted, the failover may be decided, so it is accepted again after the home zone has returned.
+    const earlier = { counter: 0, id: 'c' };
+    const voted = (accepted: Charter): object => ({
+      [voteKey]: {
+        log: 1,
+        promised: earlier,
+        accepted: { ballot: earlier, by: 'c', charter: accepted },
+      },
+    });
+    deepEqual(
+      [answerWith(voted(charter)), answerWith(voted({ ...base, version: 2 }))],
+      ['accepted', 'heard'],
+    );
   });
 
   it('accepts a failover only if it has granted no writer lease since the evidence', () => {
