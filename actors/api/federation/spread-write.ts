@@ -36,6 +36,7 @@ import { StatusError, unavailable } from '../status.ts';
 import type { RemoteOrigin } from './remote-identifiers.ts';
 import { isPerson } from './remote-user.ts';
 import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
+import { hasOriginals } from '../../objects/federation/originals.ts';
 
 const READS: ReadonlySet<Verb> = new Set<Verb>(['get', 'list', 'watch']);
 
@@ -178,6 +179,12 @@ function isOwn({ gateway, definition, route, request, user }: Exchange): boolean
     return isOfOperator || (isObject(metadata) && controllerOf({ metadata }) !== undefined);
   }
   if (name === '') return false;
-  if (gateway.objects.view.get(kind, namespace, name) === undefined) return isOfOperator;
+  const object = gateway.objects.view.get(kind, namespace, name);
+  if (object === undefined) return isOfOperator;
+  // A former home zone's shared objects become mirrors only when it hears from its successor.
+  const isFormerOriginal =
+    isMirrorable(kind, object) &&
+    hasOriginals(gateway.store.view, kind === 'Namespace' ? name : namespace);
+  if (isFormerOriginal && !isOfOperator) return false;
   return originOf(gateway.store.view, storeKey({ kind, namespace, name })) === undefined;
 }

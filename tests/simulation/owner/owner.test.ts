@@ -25,6 +25,18 @@ describe('the simulated owner', () => {
     assert.match(transcript.join('\n'), /paris\$ skein spread shop --over aws,office => 0/);
   });
 
+  it('cannot delete in a former home zone that has not heard from its successor', async () => {
+    const transcript: string[] = [];
+    const print = (line: string): void => void transcript.push(line);
+    const steps =
+      'isolate aws 60; wait end-1; off office 30; wait 15; skein delete deployment/files @aws';
+    await runSequence(parseSequence(`1 files: ${steps}`), { print });
+    assert.match(
+      transcript.join('\n'),
+      /delete deployment\/files => 1\s+skein: zone office, the home zone .* nothing was changed/,
+    );
+  });
+
   it('cannot remove a primary zone that responds', async () => {
     const transcript: string[] = [];
     const print = (line: string): void => void transcript.push(line);

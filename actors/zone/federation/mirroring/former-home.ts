@@ -13,11 +13,7 @@ import {
   isMirrorable,
   RUNS_ONCE,
 } from '../../../objects/federation/mirrored-kinds.ts';
-import { spreadOf, zonesPrefix } from '../../../objects/federation/charter.ts';
-import {
-  namespaceReport,
-  type NamespaceReport,
-} from '../../../objects/federation/namespace-reports.ts';
+import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import { storeKey, storePrefix } from '../../../objects/store/object-keys.ts';
 import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import type { Change } from './change-stream.ts';
@@ -38,22 +34,6 @@ const takeoverSchema = z.object({
 });
 
 const takeoverRecords = defineRecords(takenPrefix, takeoverSchema);
-
-/**
- * A zone reports this from when it becomes the home zone until its objects have become mirrors. If it left the namespace
- * before, it would keep them as its own, and run its workloads a second time.
- */
-export const originalsReport: NamespaceReport<{ readonly hasOriginals: true }> = namespaceReport(
-  'originals',
-  z.object({ hasOriginals: z.literal(true) }),
-);
-
-export function hasOriginals(records: Records, namespace: string): boolean {
-  const { isHome = false, self = '' } = spreadOf(records, namespace) ?? {};
-  const key = storeKey({ kind: 'Namespace', namespace: '', name: namespace });
-  const isOwn = records.get(key) !== undefined && readOrigin(records, key) === undefined;
-  return isHome || (isOwn && originalsReport.read(records, self, namespace) !== undefined);
-}
 
 interface KnownRevision {
   readonly known: number;

@@ -34,7 +34,7 @@ import { LOADED_PREFIX } from '../../../objects/images/loaded-images.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
-import { hasOriginals, originalsReport } from './former-home.ts';
+import { hasOriginals, originalsReport } from '../../../objects/federation/originals.ts';
 import { named } from './mirror-conflict.ts';
 
 export const REPORTS_DUTY = 'zone-reports';

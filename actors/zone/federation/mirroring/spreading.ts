@@ -18,7 +18,7 @@ import type { Charter, SpreadNamespace } from '../../../objects/federation/chart
 import { chosenZones } from '../../../objects/federation/claim-zones.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
-import { originalsReport } from './former-home.ts';
+import { originalsReport } from '../../../objects/federation/originals.ts';
 import { isJobFinished } from './missing-objects.ts';
 
 export type SpreadPlan =
