@@ -13,6 +13,7 @@ import { refused } from '../shell/failure.ts';
 import { saveSession, signInAtProvider } from './oidc-login.ts';
 import { writeFileAtomicSync } from '../../runtime/index.ts';
 import { readKubeconfig, type PeerAccess } from '../client/kubeconfig/kubeconfig.ts';
+import { portsOf } from '../client/command-ports.ts';
 
 export const EXEC_VERSION = 'client.authentication.k8s.io/v1';
 export const OIDC_RETURN_PORT = 8_000;
@@ -74,14 +75,15 @@ async function loginByProvider(
 }
 
 export async function logIn(terminal: Terminal, options: LoginOptions): Promise<void> {
-  const link = await openLink(options.link);
+  const ports = portsOf(terminal);
+  const link = await openLink(options.link, ports);
   const usual = usualLoginFile(terminal.home);
   const path = resolve(terminal.directory, options.file ?? usual);
   prepareFile(path, link);
   const { who, current, contexts } =
     link.invitation === undefined
       ? await loginByProvider(terminal, options, link, path)
-      : await redeemInvitation(link, link.invitation, (note) => terminal.err(`${note}\n`));
+      : await redeemInvitation(link, link.invitation, (note) => terminal.err(`${note}\n`), ports);
   writeFileAtomicSync(path, kubeconfigText(current, contexts, LOGIN_USER));
   const readers = path === usual ? 'kubectl' : 'skein and kubectl';
   terminal.out(`Signed in as ${who}.\nFor ${readers}: export KUBECONFIG=${path}\n`);

@@ -7,6 +7,7 @@ import { createHash, X509Certificate } from 'node:crypto';
 import { createClient, type Request, type Client } from '../client/client.ts';
 import type { PeerAccess } from '../client/kubeconfig/kubeconfig.ts';
 import { isNotFound, refused, wrongUsage, type CommandFailure } from '../shell/failure.ts';
+import type { CommandPorts } from '../client/command-ports.ts';
 
 export const SIGN_IN_PATH = '/sign-in';
 
@@ -21,16 +22,23 @@ export interface OpenedLink {
 }
 
 /** Runs `work` on a connection of its own. */
-export function withPeer<T>(peer: PeerAccess, work: (client: Client) => Promise<T>): Promise<T> {
-  const client = createClient({ peers: [peer], mayMoveOn: false, note: () => undefined });
+export function withPeer<T>(
+  peer: PeerAccess,
+  work: (client: Client) => Promise<T>,
+  ports?: CommandPorts,
+): Promise<T> {
+  const client = createClient({ peers: [peer], mayMoveOn: false, note: () => undefined, ports });
   return work(client).finally(client.close);
 }
 
-export const askOnce = <T>(peer: PeerAccess, request: Request): Promise<T> =>
-  withPeer(peer, (client) => client.json<T>(request));
+export const askOnce = <T>(peer: PeerAccess, request: Request, ports?: CommandPorts): Promise<T> =>
+  withPeer(peer, (client) => client.json<T>(request), ports);
 
-const askOffer = (peer: PeerAccess): Promise<Pick<OpenedLink, 'authority' | 'issuers'>> =>
-  askOnce<OpenedLink>(peer, { path: SIGN_IN_PATH }).catch((error: CommandFailure) => {
+const askOffer = (
+  peer: PeerAccess,
+  ports: CommandPorts,
+): Promise<Pick<OpenedLink, 'authority' | 'issuers'>> =>
+  askOnce<OpenedLink>(peer, { path: SIGN_IN_PATH }, ports).catch((error: CommandFailure) => {
     if (!isNotFound(error) && error.status?.code !== 401) throw error;
     throw refused(`${peer.server} offers no sign-in: it needs Skein 0.3.0 or later.`);
   });
@@ -53,15 +61,15 @@ export function invitationIn(link: string): string | undefined {
 export const pinsIn = (link: string): readonly string[] | undefined =>
   fieldsOf(link).get('ca')?.split('.');
 
-export async function openLink(link: string): Promise<OpenedLink> {
+export async function openLink(link: string, ports: CommandPorts): Promise<OpenedLink> {
   if (!link.startsWith('https://') || !URL.canParse(link))
     throw wrongUsage('Specify the link that you were given. It begins with https://.');
   const { origin: server, hostname: name } = new URL(link);
   const pins = pinsIn(link);
   const invitation = invitationIn(link);
   const entry: PeerAccess = { name, server, skipVerification: false, namespace: 'default' };
-  if (pins === undefined) return { ...(await askOffer(entry)), entry, invitation };
-  const unverified = await askOffer({ ...entry, skipVerification: true });
+  if (pins === undefined) return { ...(await askOffer(entry, ports)), entry, invitation };
+  const unverified = await askOffer({ ...entry, skipVerification: true }, ports);
   const pinned = (unverified.authority.match(/-----BEGIN[^-]+-----[^-]+-----END[^-]+-----/g) ?? [])
     .filter((pem) => isPinned(pem, pins))
     .join('\n');
@@ -70,6 +78,6 @@ export async function openLink(link: string): Promise<OpenedLink> {
       `${server} does not have the CA that the link names: the link is incomplete, or for another cluster.`,
     );
   }
-  const offer = await askOffer({ ...entry, authority: pinned });
+  const offer = await askOffer({ ...entry, authority: pinned }, ports);
   return { ...offer, entry: { ...entry, authority: offer.authority }, invitation };
 }

@@ -33,6 +33,7 @@ async function endLogin(peers: readonly PeerAccess[], terminal: Terminal): Promi
     peers,
     mayMoveOn: true,
     note: (text) => terminal.err(`${text}\n`),
+    ports: terminal.ports,
   });
   try {
     await revoke({ client, terminal }, 'logins', 'current');
