@@ -23,17 +23,17 @@ export interface TiedZones {
 /** A link between two clouds. */
 const WAN = { latencyMinMs: 20, latencyMaxMs: 40 };
 
-/** Starts zones, given their names and peer counts. Resolves when all can reach each other. */
-export async function raiseZones(
+type ZoneOptions = Pick<
+  ClusterOptions,
+  'notifyReceiver' | 'geoVolumes' | 'timeouts' | 'extendPorts'
+>;
+
+/** Creates the machines of zones, given their names and machine counts. No peer runs yet. */
+export function createZones(
   seed: number,
   sizes: Readonly<Record<string, number>>,
-  {
-    level = NEWEST_LEVEL,
-    ...options
-  }: Pick<ClusterOptions, 'notifyReceiver' | 'geoVolumes' | 'timeouts' | 'extendPorts'> & {
-    readonly level?: number;
-  } = {},
-): Promise<TiedZones> {
+  options: ZoneOptions,
+): TiedZones {
   const simulation = createSimulation(seed);
   const guests = createSimulatedNetwork(simulation);
   guests.setPath(WAN);
@@ -51,6 +51,31 @@ export async function raiseZones(
     ok(await simulation.run({ until: holds, limitMs }), `not within ${limitMs} ms: ${what}`);
     return simulation.nowMs() - fromMs;
   };
+  return {
+    world,
+    zones,
+    of,
+    until,
+    pass: async (ms) => void (await simulation.run({ untilMs: simulation.nowMs() + ms })),
+    cut: (one, other) => {
+      for (const { name: from } of of(one).members()) {
+        for (const { name: to } of of(other).members()) guests.setLink({ isCut: true }, from, to);
+      }
+    },
+    heal: () => {
+      guests.heal();
+    },
+  };
+}
+
+/** Starts zones, given their names and peer counts. Resolves when all can reach each other. */
+export async function raiseZones(
+  seed: number,
+  sizes: Readonly<Record<string, number>>,
+  { level = NEWEST_LEVEL, ...options }: ZoneOptions & { readonly level?: number } = {},
+): Promise<TiedZones> {
+  const created = createZones(seed, sizes, options);
+  const { zones, until } = created;
   const stores = () => [...zones.values()].map((zone) => zone.up()[0]!.life.peer);
 
   for (const cluster of zones.values()) cluster.members().forEach(cluster.start);
@@ -88,22 +113,7 @@ export async function raiseZones(
       return seen.length === zones.size - 1 && seen.every(({ isReachable }) => isReachable);
     });
   await until('all zones hear each other', allReceived, 20_000);
-
-  return {
-    world,
-    zones,
-    of,
-    until,
-    pass: async (ms) => void (await simulation.run({ untilMs: simulation.nowMs() + ms })),
-    cut: (one, other) => {
-      for (const { name: from } of of(one).members()) {
-        for (const { name: to } of of(other).members()) guests.setLink({ isCut: true }, from, to);
-      }
-    },
-    heal: () => {
-      guests.heal();
-    },
-  };
+  return created;
 }
 
 /** The first zone votes. */

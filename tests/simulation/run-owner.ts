@@ -4,10 +4,13 @@ import { generateSequence } from './owner/generator.ts';
 import { runSequence, type SequenceResult } from './owner/run-sequence.ts';
 import { formatSequence, parseSequence, type Sequence } from './owner/sequence.ts';
 import { shrinkSequence } from './owner/shrink.ts';
+import { generateProjectSequence } from './owner/project/generator.ts';
 
 export interface OwnerFlags {
   readonly seed: number;
   readonly count: number;
+  /** Whether the seeds give sequences with a Compose project. */
+  readonly isProject: boolean;
   /** Sequences as text. If there are any, they run in place of the seeds. */
   readonly replays: readonly string[];
   readonly shrinks: boolean;
@@ -47,10 +50,11 @@ async function printShrunk(sequence: Sequence, { violation }: SequenceResult): P
 /** Whether all sequences passed. */
 export async function runOwner(flags: OwnerFlags): Promise<boolean> {
   const { seed, count, replays, shrinks, stopsAtFailure, isVerbose, logPattern } = flags;
+  const generate = flags.isProject ? generateProjectSequence : generateSequence;
   const sequences =
     replays.length > 0
       ? replays.map(parseSequence)
-      : Array.from({ length: count }, (_, index) => generateSequence(seed + index));
+      : Array.from({ length: count }, (_, index) => generate(seed + index));
   const options = {
     print: isVerbose || logPattern !== undefined ? console.log : undefined,
     logPattern: logPattern === undefined ? undefined : new RegExp(logPattern),

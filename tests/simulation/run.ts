@@ -21,6 +21,7 @@ const { values, tokens } = parseArgs({
     mesh: { type: 'boolean', default: false },
     charter: { type: 'boolean', default: false },
     owner: { type: 'boolean', default: false },
+    project: { type: 'boolean', default: false },
     replay: { type: 'string', multiple: true },
     shrink: { type: 'boolean', default: false },
     bail: { type: 'boolean', default: false },
@@ -58,6 +59,7 @@ if (values.charter) {
   const isRight = await runOwner({
     seed: Number(values.seed ?? 1),
     count: Number(values.count),
+    isProject: values.project,
     replays: values.replay ?? [],
     shrinks: values.shrink,
     stopsAtFailure: values.bail,
@@ -71,7 +73,7 @@ if (values.charter) {
    or: npm run simulate -- --mesh --seed N [--peers N] [--wan] [--scenario NAME,NAME] [--verbose]
    or: npm run simulate -- --zones 3 --seed N [--count N] [--peers N] [--minutes M] [--verbose]
    or: npm run simulate -- --owner [--seed N] [--count N] [--replay SEQUENCE] [--shrink] [--bail] [--bug NAME]
-       [--verbose] [--log REGEX]
+       [--project] [--verbose] [--log REGEX]
    or: npm run simulate -- --charter [--seed N] [--seeds N] [--without RULE]
    or: npm run simulate -- --zone --seed N [--count N] [--observers] [--verbose]
        [--faults ${zoneFaults.join(',')}]`);

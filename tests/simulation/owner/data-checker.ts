@@ -9,7 +9,7 @@
 
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import { claimPathOf } from './applications.ts';
-import type { CommandResult } from './laptop.ts';
+import type { CommandResult } from './command-process.ts';
 import { collectLossReports } from './loss-reports.ts';
 import { ZONES } from './sequence.ts';
 import type { OwnerWorld } from './world.ts';

@@ -9,7 +9,11 @@ interface FaultContext {
 }
 
 type Machines = readonly Machine[];
-type Fault = (context: FaultContext, target: Machines, other: Machines) => readonly EndOutage[];
+export type Fault = (
+  context: FaultContext,
+  target: Machines,
+  other: Machines,
+) => readonly EndOutage[];
 
 const cutOneWay: Fault = ({ outages }, target, other) =>
   target.flatMap((from) =>
@@ -31,9 +35,8 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   'one-way': cutOneWay,
 };
 
-export const isFault = (action: string): boolean => Object.hasOwn(FAULTS, action);
-
 export interface Faults {
+  readonly has: (name: string) => boolean;
   /** A target is the name of a zone or of a machine. */
   readonly begin: (name: string, args: readonly string[]) => void;
   /** Undefined if no fault is active. */
@@ -41,7 +44,12 @@ export interface Faults {
   readonly endAll: () => void;
 }
 
-export function createFaults(world: OwnerWorld, outages: Outages): Faults {
+export function createFaults(
+  world: OwnerWorld,
+  outages: Outages,
+  more: Readonly<Record<string, Fault>> = {},
+): Faults {
+  const known = { ...FAULTS, ...more };
   const { clock, machines } = world;
   /** The function that ends each active fault, with the time at which it is due. */
   const active = new Map<() => void, number>();
@@ -49,11 +57,12 @@ export function createFaults(world: OwnerWorld, outages: Outages): Faults {
     machines.filter(({ zone, member }) => zone === target || member.name === target);
 
   return {
+    has: (name) => Object.hasOwn(known, name),
     begin: (name, args) => {
       const [target, other] = args.slice(0, -1);
       const durationMs = Number(args.at(-1)) * 1_000;
       const ends =
-        FAULTS[name]?.({ outages, all: machines }, machinesOf(target), machinesOf(other)) ?? [];
+        known[name]?.({ outages, all: machines }, machinesOf(target), machinesOf(other)) ?? [];
       const end = (): void => {
         world.note(`end of: ${name} ${args.join(' ')}`);
         timer.cancel();
@@ -69,4 +78,11 @@ export function createFaults(world: OwnerWorld, outages: Outages): Faults {
       for (const end of active.keys()) end();
     },
   };
+}
+
+/** `wait 5` waits five seconds. `wait end-2` and `wait end+20` count from the next end of a fault, if one is active. */
+export function secondsToWait(faults: Faults, text: string): number {
+  if (!text.startsWith('end')) return Number(text);
+  const untilEnd = faults.secondsUntilNextEnd();
+  return untilEnd === undefined ? 0 : Math.max(0, untilEnd + Number(text.slice('end'.length)));
 }

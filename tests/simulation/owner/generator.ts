@@ -12,6 +12,7 @@ import {
   type Step,
 } from './sequence.ts';
 import { SHORT_STANDBY_TIMEOUT_MS } from './world.ts';
+import { pickWeighted, someKinds } from './weighted-choice.ts';
 
 /** A second fault does the most harm while the zones recover from the first. */
 const FAULT_SHARE_IN_RECOVERY = 0.8;
@@ -150,14 +151,6 @@ const PACES: readonly Pace[] = [
   },
 ];
 
-function pickWeighted<T extends { readonly weight: number }>(
-  random: Random,
-  items: readonly T[],
-): T {
-  const tickets = items.flatMap((item) => Array.from({ length: item.weight }, () => item));
-  return tickets[random.integer(tickets.length)]!;
-}
-
 function generateSetup(random: Random): Setup {
   const { apps } = pickWeighted(random, [
     { weight: 2, apps: ['files'] },
@@ -172,6 +165,7 @@ function generateSetup(random: Random): Setup {
     { weight: 1, machines: [3, 3, 3] },
   ]);
   return {
+    isProject: false,
     apps,
     machines,
     hasGoal: random.integer(3) > 0,
@@ -199,14 +193,6 @@ function createChoices(random: Random, setup: Setup): Choices {
     app: () => among(...setup.apps),
     outage: () => among(5, 20, 50, standbySeconds + 50, standbySeconds + 50),
   };
-}
-
-/** Each sequence uses only some kinds of step, so that those kinds meet more often (swarm testing). */
-function someKinds(random: Random, kinds: readonly StepKind[]): readonly StepKind[] {
-  return [
-    pickWeighted(random, kinds),
-    ...kinds.filter(({ weight }) => random.integer(weight + 3) < weight),
-  ];
 }
 
 export function generateSequence(seed: number): Sequence {

@@ -18,7 +18,25 @@ export interface Outages {
   readonly isCutOff: (zone: string) => boolean;
 }
 
-export function createOutages({ zones, machines, spawn }: OwnerWorld): Outages {
+export interface PowerSwitch {
+  readonly cutPower: (machine: Machine) => void;
+  /** Boots the machine if it is off, and starts its peer unless that runs. */
+  readonly turnOn: (machine: Machine) => void;
+}
+
+const PEER_POWER: PowerSwitch = {
+  cutPower: ({ cluster, member }) => {
+    // A cluster cuts the power only of a machine whose peer runs.
+    cluster.start(member);
+    cluster.crash(member, 'power');
+  },
+  turnOn: ({ cluster, member }) => cluster.start(member),
+};
+
+export function createOutages(
+  { zones, machines, spawn }: OwnerWorld,
+  power: PowerSwitch = PEER_POWER,
+): Outages {
   const counts = new Map<string, number>();
   const isActive = (key: string): boolean => (counts.get(key) ?? 0) > 0;
   const begin = (key: string, repair: () => void): EndOutage => {
@@ -35,14 +53,11 @@ export function createOutages({ zones, machines, spawn }: OwnerWorld): Outages {
   const canReach = (from: Machine, to: Machine): boolean =>
     ![downKey(to), frozenKey(to), cutKey(from, to), cutKey(to, from)].some(isActive);
   const keepDown = (machine: Machine): EndOutage =>
-    begin(downKey(machine), () => machine.cluster.start(machine.member));
+    begin(downKey(machine), () => power.turnOn(machine));
 
   return {
     powerOff: (machine) => {
-      const { cluster, member } = machine;
-      // A cluster cuts the power only of a machine whose peer runs.
-      cluster.start(member);
-      cluster.crash(member, 'power');
+      power.cutPower(machine);
       return keepDown(machine);
     },
     crash: (machine) => {

@@ -1,10 +1,19 @@
-// Finds the work in Node's thread pool: files, compression and key derivation. Virtual time must wait for it.
+// Finds the work in Node's thread pool: files, compression and cryptography. Virtual time must wait for it.
 
 import { createHook } from 'node:async_hooks';
 import { setTimeout } from 'node:timers/promises';
 
 /** The types of async resources that end with their first callback. */
-const REQUESTS = new Set(['FSREQCALLBACK', 'FSREQPROMISE', 'FILEHANDLECLOSEREQ', 'SCRYPTREQUEST']);
+const REQUESTS = new Set([
+  'FSREQCALLBACK',
+  'FSREQPROMISE',
+  'FILEHANDLECLOSEREQ',
+  'SCRYPTREQUEST',
+  'KEYPAIRGENREQUEST',
+  'KEYEXPORTREQUEST',
+  'SIGNREQUEST',
+  'HASHREQUEST',
+]);
 
 /** A zlib handle lives as long as its stream, and has a buffer only while it works on one. */
 interface ZlibHandle {

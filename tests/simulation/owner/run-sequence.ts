@@ -11,7 +11,14 @@ import { createOutages } from './outages.ts';
 import type { Owner } from './owner.ts';
 import { performSteps, recover, setUp } from './script.ts';
 import type { Sequence } from './sequence.ts';
-import { openWorld, type OwnerWorld, type Violation } from './world.ts';
+import {
+  openWorld,
+  type OwnerScript,
+  type OwnerWorld,
+  type ScriptOptions,
+  type Violation,
+} from './world.ts';
+import { openProjectOwner } from './project/script.ts';
 
 export interface RunOptions {
   /** Receives the transcript: steps, commands with their output, and starts of containers. */
@@ -44,40 +51,53 @@ function watchPeers(world: OwnerWorld, logPattern: RegExp | undefined): void {
   }
 }
 
+async function openZoneOwner(
+  sequence: Sequence,
+  { home, print }: ScriptOptions,
+): Promise<OwnerScript> {
+  const world = await openWorld(sequence, print);
+  const retiredZones = new Set<string>();
+  const owner: Owner = {
+    world,
+    laptop: openLaptop(world, home),
+    checker: checkData(world, retiredZones),
+    outages: createOutages(world),
+    chooseZone: createZoneChooser(world, retiredZones),
+    apps: new Map(),
+    unreplicatedDeletions: new Set(),
+    undoSteps: new Set(),
+    retiredZones,
+  };
+  const faults = createFaults(world, owner.outages);
+  return {
+    world,
+    commandCount: owner.laptop.commandCount,
+    run: async (onStep) => {
+      await setUp(owner, sequence.setup);
+      const background = await performSteps(owner, faults, sequence.steps, onStep);
+      faults.endAll();
+      await Promise.all(background);
+      await recover(owner);
+    },
+  };
+}
+
 export async function runSequence(
   sequence: Sequence,
   { print, logPattern }: RunOptions = {},
 ): Promise<SequenceResult> {
-  const world = await openWorld(sequence, print);
   const home = mkdtempSync(join(tmpdir(), 'skein-owner-'));
   try {
-    const retiredZones = new Set<string>();
-    const owner: Owner = {
-      world,
-      laptop: openLaptop(world, home),
-      checker: checkData(world, retiredZones),
-      outages: createOutages(world),
-      chooseZone: createZoneChooser(world, retiredZones),
-      apps: new Map(),
-      unreplicatedDeletions: new Set(),
-      undoSteps: new Set(),
-      retiredZones,
-    };
-    const faults = createFaults(world, owner.outages);
+    const open = sequence.setup.isProject ? openProjectOwner : openZoneOwner;
+    const { world, run, commandCount } = await open(sequence, { home, print });
     watchPeers(world, logPattern);
     let stepsBegun = 0;
-    const violation = await world.run(async () => {
-      await setUp(owner, sequence.setup);
-      const background = await performSteps(owner, faults, sequence.steps, () => stepsBegun++);
-      faults.endAll();
-      await Promise.all(background);
-      await recover(owner);
-    });
+    const violation = await world.run(() => run(() => stepsBegun++));
     const { simulation } = world.zones.world;
     return {
       violation,
       stepsBegun,
-      commandCount: owner.laptop.commandCount(),
+      commandCount: commandCount(),
       virtualSeconds: Math.round(simulation.nowMs() / 1_000),
       digest: simulation.digest(),
     };

@@ -3,7 +3,7 @@
 import { APPLICATION_COMMANDS } from './application-commands.ts';
 import { claimNameOf, NAMESPACE } from './applications.ts';
 import { readMove, readZones } from './cluster-views.ts';
-import { isFault, type Faults } from './faults.ts';
+import { secondsToWait, type Faults } from './faults.ts';
 import type { Owner } from './owner.ts';
 import { formatStep, parseStep, ZONES, type Setup, type Step } from './sequence.ts';
 import { ZONE_COMMANDS } from './zone-commands.ts';
@@ -37,13 +37,6 @@ async function runCommand(owner: Owner, { action, args, via }: Step): Promise<bo
   const chosen = await owner.chooseZone(wanted);
   const zone = FEDERATION_COMMANDS.includes(action) ? (wanted ?? chosen) : chosen;
   return command(owner, { args, zone });
-}
-
-/** `wait 5` waits five seconds. `wait end-2` and `wait end+20` count from the next end of a fault, if one is active. */
-function secondsToWait(faults: Faults, text: string): number {
-  if (!text.startsWith('end')) return Number(text);
-  const untilEnd = faults.secondsUntilNextEnd();
-  return untilEnd === undefined ? 0 : Math.max(0, untilEnd + Number(text.slice('end'.length)));
 }
 
 /** `wait stop` ends as soon as a container of an application stops, when the volumes are about to change hands. */
@@ -93,7 +86,7 @@ export async function performSteps(
     const step = { ...written, args: written.args.map((word) => resolveTarget(owner, word)) };
     owner.world.note(`> ${formatStep(step)}`);
     if (step.action === 'wait') await pause(owner, faults, step.args[0] ?? '0');
-    else if (isFault(step.action)) faults.begin(step.action, step.args);
+    else if (faults.has(step.action)) faults.begin(step.action, step.args);
     else if (step.isInBackground === true) background.push(runCommand(owner, step));
     else await runCommand(owner, step);
   }

@@ -5,7 +5,9 @@
 export const ZONES = ['aws', 'office', 'paris'] as const;
 
 export interface Setup {
-  /** The applications that run before the first step. */
+  /** Whether the owner starts with no cluster and a Compose project: see `project/`. */
+  readonly isProject: boolean;
+  /** The applications that run before the first step; for a project, its optional parts. */
   readonly apps: readonly string[];
   /** Whether the namespace has the goal `zone`, and so automatic failover. */
   readonly hasGoal: boolean;
@@ -41,8 +43,8 @@ export const machineNames = ({ machines }: Setup, zone: string): readonly string
     (_, index) => `${zone}-p0${index + 1}`,
   );
 
-function formatSetup({ apps, hasGoal, machines, hasRealTimeouts }: Setup): string {
-  const words = [...apps];
+function formatSetup({ isProject, apps, hasGoal, machines, hasRealTimeouts }: Setup): string {
+  const words = isProject ? ['project', ...apps] : [...apps];
   if (hasGoal) words.push('goal');
   if (machines.some((count) => count > 1)) words.push(`machines=${machines.join()}`);
   if (hasRealTimeouts) words.push('real-timeouts');
@@ -52,7 +54,8 @@ function formatSetup({ apps, hasGoal, machines, hasRealTimeouts }: Setup): strin
 function parseSetup(words: readonly string[]): Setup {
   const machines = words.find((word) => word.startsWith('machines='));
   return {
-    apps: words.filter((word) => ![machines, 'goal', 'real-timeouts'].includes(word)),
+    isProject: words.includes('project'),
+    apps: words.filter((word) => ![machines, 'project', 'goal', 'real-timeouts'].includes(word)),
     hasGoal: words.includes('goal'),
     machines: machines?.slice('machines='.length).split(',').map(Number) ?? SINGLE_MACHINES,
     hasRealTimeouts: words.includes('real-timeouts'),

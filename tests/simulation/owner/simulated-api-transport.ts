@@ -4,7 +4,11 @@ import type { IncomingMessage } from 'node:http';
 import { duplexPair, PassThrough } from 'node:stream';
 import { WebSocket } from 'ws';
 import { zoneHttpAdapter } from '../../../actors/api/http/zone-http-adapter.ts';
-import { listPieces, type ApiResponse } from '../../../actors/api/request/api-request.ts';
+import {
+  listPieces,
+  type ApiRequest,
+  type ApiResponse,
+} from '../../../actors/api/request/api-request.ts';
 import {
   CONNECT_TIMEOUT_MS,
   ConnectionFailure,
@@ -74,8 +78,19 @@ function messageOf({ status, headers }: ApiResponse, body: PassThrough): Incomin
   return Object.assign(body, fields) as unknown as IncomingMessage;
 }
 
-/** The client is an administrator of every zone. Faults of links between zones do not affect it. */
-export function createSimulatedApiTransport(world: OwnerWorld): ApiTransport {
+/** What the TLS handshake with a zone shows of the client. Undefined if the client does not trust the zone. */
+export type Authenticate = (
+  access: PeerAccess,
+  zone: string,
+) => Pick<ApiRequest, 'certificate' | 'certificateUser'> | undefined;
+
+const asAdministrator: Authenticate = () => ({ certificateUser: admin });
+
+/** Faults of links between zones do not affect the client. Its WebSockets are always an administrator's. */
+export function createSimulatedApiTransport(
+  world: OwnerWorld,
+  authenticate: Authenticate = asAdministrator,
+): ApiTransport {
   const { clock } = world;
   const closing = new AbortController();
 
@@ -89,6 +104,12 @@ export function createSimulatedApiTransport(world: OwnerWorld): ApiTransport {
         return;
       }
       const { host, peer } = life;
+      const zone = world.machines.find(({ member }) => member.life === life)?.zone ?? '';
+      const identity = authenticate(access, zone);
+      if (identity === undefined) {
+        reject(new ConnectionFailure('its certificate is not trusted', false));
+        return;
+      }
       const body = new PassThrough();
       let isStreaming = false;
       const disconnect = (why: string): void => {
@@ -124,7 +145,7 @@ export function createSimulatedApiTransport(world: OwnerWorld): ApiTransport {
           query,
           headers,
           body: sent,
-          certificateUser: admin,
+          ...identity,
         });
         host.schedule(LATENCY_MS, () => respond(response));
       };

@@ -53,6 +53,18 @@ export interface OwnerWorld {
   readonly run: (script: () => Promise<void>) => Promise<Violation | undefined>;
 }
 
+export interface ScriptOptions extends Pick<WorldOptions, 'print'> {
+  /** An empty directory for the laptop. */
+  readonly home: string;
+}
+
+/** An owner who is ready to run a sequence. */
+export interface OwnerScript {
+  readonly world: OwnerWorld;
+  readonly run: (onStep: () => void) => Promise<void>;
+  readonly commandCount: () => number;
+}
+
 const POLL_SECONDS = 0.5;
 const RUN_LIMIT_MS = 24 * 3_600_000;
 const NO_ANSWER: ApiAnswer = { status: 0, body: undefined, warnings: [] };

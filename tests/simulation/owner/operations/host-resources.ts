@@ -1,6 +1,6 @@
-// The API resources that a real peer gets from its host: membership, leaving and backups. Tokens are not simulated.
+// The API resources that a real peer gets from its host: membership, leaving and backups.
 
-import { ok } from 'node:assert/strict';
+import assert from 'node:assert/strict';
 import type { ExtraResources } from '../../../../actors/api/extra-resources.ts';
 import { formatBehalf } from '../../../../actors/objects/store/write-origin.ts';
 import { backups } from '../../../../actors/resources/backup/backup-resource.ts';
@@ -8,9 +8,10 @@ import type { PeerParts } from '../../../../actors/resources/peer-parts.ts';
 import { skeinResources } from '../../../../actors/resources/skein-resources.ts';
 import { clusterRecord, nameKey, peerRecords } from '../../../../actors/zone/pki/records.ts';
 import type { Operation } from '../../../../consensus/index.ts';
-import { failed, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../../runtime/index.ts';
 import type { Cluster } from '../../cluster.ts';
+import { removePeer } from '../../../../actors/zone/pki/peer-removal.ts';
 
 /** A backup contains the zone's keys, and nothing here verifies them. */
 const AUTHORITY = { membershipSeed: new Uint8Array(32), api: { certificate: '', key: '' } };
@@ -24,8 +25,9 @@ export interface Host {
 }
 
 const notSimulated = async (): Promise<Result<never>> =>
-  failed(new SkeinError('unsupported', 'admission is not simulated'));
+  failed(new SkeinError('unsupported', 'this is not simulated'));
 
+/** A join token has no secret, and only says what it is for. */
 export const hostResources = (parts: PeerParts, host: Host): ExtraResources => [
   ...skeinResources(parts, {
     ...host,
@@ -34,31 +36,42 @@ export const hostResources = (parts: PeerParts, host: Host): ExtraResources => [
     admitsEphemeral: () => false,
     tokens: () => [],
     rotation: () => ({ waitingFor: [], away: [] }),
-    createToken: notSimulated,
+    createToken: async ({ zone, newZone, ttlMs }) =>
+      ok({
+        token: `simulated.${newZone === undefined ? 'peer' : 'zone'}.${zone}`,
+        expiresAtMs: host.clock.wallMs() + ttlMs,
+      }),
     revokeToken: notSimulated,
     createBearer: notSimulated,
     requestRotation: notSimulated,
-    removePeer: notSimulated,
+    removePeer: (name, behalf) => removePeer(name, parts, host.clock, behalf),
   }),
   backups({ ...host, parts, authority: () => AUTHORITY, holderApi: () => undefined }),
 ];
 
-/** Writes the records that bootstrapping and joining write in a real zone. */
-export async function admitMembers(cluster: Cluster, zone: string): Promise<void> {
+/** Writes at the zone's leader, which may write anything. Resolves with whether that succeeded. */
+export async function writeAsLeader(
+  cluster: Cluster,
+  success: readonly Operation[],
+): Promise<boolean> {
   const leader = cluster.up().find(({ life }) => life.peer.store.status().role === 'leader');
-  const memberships = cluster
-    .members()
-    .flatMap(({ name }): readonly Operation[] => [
-      peerRecords.at(name).put({ peer: name, name, zone, sealingKey: '', admittedAtMs: 0 }),
-      { type: 'put', key: nameKey(name), value: name },
-    ]);
-  const success = [
-    clusterRecord.put({ name: zone, membershipKey: '', apiAuthority: '' }),
-    ...memberships,
-  ];
   const written = await leader?.life.peer.store.transact(
     { compare: [], success },
     { onBehalfOf: formatBehalf({ type: 'leader' }) },
   );
-  ok(written?.ok, `failed to admit the members of ${zone}`);
+  return written?.ok === true;
+}
+
+/** The records that joining writes in a real zone. */
+export const membershipOf = (name: string, zone: string): readonly Operation[] => [
+  peerRecords.at(name).put({ peer: name, name, zone, sealingKey: '', admittedAtMs: 0 }),
+  { type: 'put', key: nameKey(name), value: name },
+];
+
+export async function admitMembers(cluster: Cluster, zone: string): Promise<void> {
+  const records = [
+    clusterRecord.put({ name: zone, membershipKey: '', apiAuthority: '' }),
+    ...cluster.members().flatMap(({ name }) => membershipOf(name, zone)),
+  ];
+  assert.ok(await writeAsLeader(cluster, records), `failed to admit the members of ${zone}`);
 }

@@ -19,6 +19,7 @@ import { createSimulatedLoadedBlobs } from './simulated-blobs.ts';
 import { createSimulatedImageEngine, type SimulatedImageEngine } from './simulated-image-engine.ts';
 import type { SimulatedRegistry } from './simulated-registry.ts';
 import { createSimulatedReplicaDevices, type MachineDevices } from './simulated-replica-devices.ts';
+import { withWarmUp } from './warm-up-prober.ts';
 
 const BOOT_MS = 15_000;
 /** A peer that has left sends its response before it exits. */
@@ -31,14 +32,23 @@ export interface InstalledMachine {
   readonly replicas: MachineDevices;
   readonly releases: MachineMaintenance['blobs'];
   boots: number;
+  isOn: boolean;
+  /** Whether systemd refuses to reboot, as with an inhibitor lock. */
+  refusesReboots: boolean;
+  /** The reboots that its peer has begun. */
+  reboots: number;
 }
 
 export interface InstalledMachines {
   readonly of: (member: Member) => InstalledMachine;
   readonly extendPorts: (ports: PeerPorts, member: Member, life: Life) => PeerPorts;
   readonly cutPower: (member: Member) => void;
+  /** Boots the machine if it is off, and starts its peer if it has the service. */
   readonly boot: (member: Member) => void;
 }
+
+/** The service is installed when its peer first starts. */
+export const hasService = ({ lives }: Member): boolean => lives > 0;
 
 export const zoneOf = ({ name }: Member): string => name.slice(0, name.lastIndexOf('-'));
 
@@ -79,6 +89,9 @@ export function createInstalledMachines(
       replicas,
       releases: createSimulatedLoadedBlobs(),
       boots: 1,
+      isOn: true,
+      refusesReboots: false,
+      reboots: 0,
     };
   };
   const of = (member: Member): InstalledMachine => {
@@ -87,14 +100,23 @@ export function createInstalledMachines(
     return machine;
   };
   const boot = (member: Member): void => {
-    of(member).boots++;
-    of(member).replicas.setPower(true);
-    clusterOf(member).start(member);
+    const machine = of(member);
+    if (!machine.isOn) {
+      machine.isOn = true;
+      machine.boots++;
+      machine.replicas.setPower(true);
+    }
+    if (hasService(member)) clusterOf(member).start(member);
+  };
+  const turnOff = (member: Member): void => {
+    of(member).isOn = false;
+    of(member).replicas.setPower(false);
   };
   const reboot = async (member: Member): Promise<void> => {
     const cluster = clusterOf(member);
+    of(member).reboots++;
     await cluster.stop(member, 'shutdown');
-    of(member).replicas.setPower(false);
+    turnOff(member);
     cluster.simulation.schedule(BOOT_MS, () => boot(member));
   };
 
@@ -108,7 +130,10 @@ export function createInstalledMachines(
     readExecutable: () => undefined,
     lastUpgrade: async () => undefined,
     install: async () => failed(new SkeinError('unsupported', 'upgrades are not simulated')),
-    reboot: async () => ok(clusterOf(member).simulation.schedule(0, () => void reboot(member))),
+    reboot: async () =>
+      of(member).refusesReboots
+        ? failed(new SkeinError('forbidden', 'Operation inhibited'))
+        : ok(clusterOf(member).simulation.schedule(0, () => void reboot(member))),
   });
 
   const leave = async (
@@ -143,6 +168,7 @@ export function createInstalledMachines(
           ...pods.createVolumeDisk(driver),
           archives: createSimulatedArchives(files),
         }),
+        createProber: withWarmUp(pods.createProber, clock),
         images: engine.ports,
         fileCopier: createSimulatedCopier(files, clock),
         replicaDevices: replicas.devices,
@@ -166,8 +192,10 @@ export function createInstalledMachines(
     extendPorts,
     boot,
     cutPower: (member) => {
+      // A cluster cuts the power only of a machine whose peer runs.
+      if (hasService(member)) clusterOf(member).start(member);
       clusterOf(member).crash(member, 'power');
-      of(member).replicas.setPower(false);
+      turnOff(member);
     },
   };
 }

@@ -1,10 +1,13 @@
-// SSH to simulated machines. It knows the scripts that inspect and remove a machine, and runs their `skein` commands.
+// SSH to simulated machines. It knows the scripts that inspect, install and remove a machine, and runs their `skein`
+// commands.
 
 import { OWN_SKEIN } from '../../../../cli/machines/inspection.ts';
 import type { Connections, Remote } from '../../../../cli/machines/ssh.ts';
 import { refused, unreachablePeer } from '../../../../cli/shell/failure.ts';
 import type { Laptop } from '../laptop.ts';
 import type { Machine, OwnerWorld } from '../world.ts';
+import { hasService, type InstalledMachines } from './installed-machines.ts';
+import type { Install } from './simulated-installer.ts';
 
 const SYSTEM_FACTS = [
   'system=Linux',
@@ -14,43 +17,80 @@ const SYSTEM_FACTS = [
   'free=9999999',
 ];
 
-/** A destination is the name of a machine. */
-export function createSimulatedSsh(world: OwnerWorld, laptop: () => Laptop): Connections {
+export interface SshOptions {
+  readonly machines: InstalledMachines;
+  /** Runs the commands of a machine's root. */
+  readonly root: Laptop;
+  readonly install: Install;
+}
+
+export interface SimulatedSsh extends Connections {
+  readonly isPurged: (machine: Machine) => boolean;
+}
+
+/** A destination is the name of a machine. A purged machine cannot be installed again. */
+export function createSimulatedSsh(
+  world: OwnerWorld,
+  { machines, root, install }: SshOptions,
+): SimulatedSsh {
   const purged = new Set<Machine>();
+  const named = (name: string | undefined): Machine | undefined =>
+    world.machines.find(({ member }) => member.name === name);
+  /** The machine whose address is in the script. */
+  const addressedIn = (script: string): Machine | undefined =>
+    named(/([\w-]+)\.test[:/]/.exec(script)?.[1]);
 
   async function runSkein({ zone, member }: Machine, words: string): Promise<string> {
-    const { isDone, output } = await laptop().run(zone, `${words} --peer ${member.name}`);
+    const { isDone, output } = await root.run(zone, `${words} --peer ${member.name}`);
     if (!isDone) throw refused(output);
     return output;
   }
 
   async function inspect(machine: Machine): Promise<string> {
     const facts = [...SYSTEM_FACTS, `hostname=${machine.member.name}`];
-    if (purged.has(machine)) return facts.join('\n');
+    if (purged.has(machine) || !hasService(machine.member)) return facts.join('\n');
     const status = await runSkein(machine, 'status -o json').catch(() => '');
     return [...facts, 'service=yes', `status=${status.replaceAll('\n', '')}`].join('\n');
   }
 
+  function purge(machine: Machine): void {
+    machine.member.standing = 'gone';
+    machine.cluster.crash(machine.member, 'power');
+    purged.add(machine);
+  }
+
+  function checkOn({ member }: Machine): void {
+    if (!machines.of(member).isOn) throw unreachablePeer(`${member.name}: No route to host`);
+  }
+
   const runOn =
     (machine: Machine): Remote['run'] =>
-    async (script) => {
+    async (script, { input = '' } = {}) => {
+      checkOn(machine);
       if (script.startsWith('echo "system=')) return inspect(machine);
       if (script.startsWith(OWN_SKEIN))
         return runSkein(machine, script.slice(OWN_SKEIN.length + 1));
       if (script.includes('ExecMainStatus'))
         return machine.member.standing === 'gone' ? 'left' : '';
-      if (script !== 'skein uninstall --purge --yes') throw new Error(`not simulated: ${script}`);
-      machine.cluster.crash(machine.member, 'power');
-      purged.add(machine);
+      if (script.includes('/dev/tcp/')) return addressedIn(script)?.member.life ? 'open' : '';
+      // These send the executable, delete that copy, and install packages.
+      if (script.startsWith('rm -f ') || script.includes(' install --prepare')) return '';
+      if (script === 'skein uninstall --purge --yes') purge(machine);
+      else if (/^\S+ install\b/.test(script))
+        await install(machine, { sponsor: addressedIn(script), token: String(input) });
+      else world.spawn(Promise.reject(new Error(`not simulated: ${script}`)));
       return '';
     };
 
   return {
     connect: async (destination) => {
-      const machine = world.machines.find(({ member }) => member.name === destination);
+      const machine = named(destination);
       if (machine === undefined) throw unreachablePeer(`Could not resolve hostname ${destination}`);
-      return { destination, host: destination, localAddress: '', run: runOn(machine) };
+      checkOn(machine);
+      // Without a host, the command looks up no address.
+      return { destination, host: undefined, localAddress: '', run: runOn(machine) };
     },
     close: async () => undefined,
+    isPurged: (machine) => purged.has(machine),
   };
 }

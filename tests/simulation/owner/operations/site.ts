@@ -10,16 +10,17 @@ import { ok } from '../../../../runtime/index.ts';
 import type { Member } from '../../cluster.ts';
 import { raiseZones, type TiedZones } from '../../federated-zones.ts';
 import { MOUNT_PATH, NAMESPACE } from '../applications.ts';
-import { openLaptop, type Laptop } from '../laptop.ts';
+import { openLaptop } from '../laptop.ts';
 import { createWorld, type OwnerWorld } from '../world.ts';
-import { watchWriters, type Writer } from '../writers.ts';
+import { watchDatabase, type Database } from './database.ts';
+import { createInstaller } from './simulated-installer.ts';
 import { admitMembers } from './host-resources.ts';
 import { createInstalledMachines, zoneOf, type InstalledMachines } from './installed-machines.ts';
 import { createSimulatedRegistry, simulatedBuilder } from './simulated-registry.ts';
 import { createSimulatedSsh } from './simulated-ssh.ts';
 
 const COMMAND_TIMEOUT_MS = 600_000;
-const RECOVERY_TIMEOUT_SECONDS = 180;
+const SETTLE_TIMEOUT_SECONDS = 180;
 
 const COMPOSE_FILE = `name: ${NAMESPACE}
 services:
@@ -43,17 +44,6 @@ export interface CommandOptions {
   readonly interruptAfterMs?: number;
 }
 
-export interface Database {
-  /** The name of the machine on which it runs now. */
-  readonly machine: () => string | undefined;
-  /** Waits until it acknowledges another write. Each start has already been checked for all earlier writes. */
-  readonly expectWriting: () => Promise<void>;
-  /** The number of its acknowledged writes. */
-  readonly writeCount: () => number;
-  /** The owner gives up the writes after the first `count`, as by a restore. */
-  readonly giveUpAfter: (count: number) => void;
-}
-
 export interface Site {
   readonly world: OwnerWorld;
   readonly machines: InstalledMachines;
@@ -69,38 +59,6 @@ export interface Site {
   readonly write: (name: string, text: string) => void;
 }
 
-function watchDatabase(world: OwnerWorld, machines: InstalledMachines): Database {
-  let acknowledged: readonly number[] = [];
-  const checkStart = ({ machine: { member }, path }: Writer): void => {
-    const content = new Set(machines.of(member).files.read(path));
-    world.note(`the database starts on ${member.name} with ${content.size} writes`);
-    const { length: lost } = acknowledged.filter((value) => !content.has(value));
-    if (lost > 0)
-      world.fail('stale', `the database started on ${member.name} without ${lost} writes`);
-    if (writers().length > 1) world.fail('overlap', 'the database runs twice');
-  };
-  const writers = watchWriters(world, checkStart);
-  world.every(1, () => {
-    const value = world.clock.wallMs();
-    for (const { machine, path } of writers())
-      if (machines.of(machine.member).files.append(path, value))
-        acknowledged = [...acknowledged, value];
-  });
-  return {
-    machine: () => writers()[0]?.machine.member.name,
-    writeCount: () => acknowledged.length,
-    giveUpAfter: (count) => (acknowledged = acknowledged.slice(0, count)),
-    expectWriting: async () => {
-      const before = acknowledged.length;
-      const writes = await world.waitFor(
-        () => acknowledged.length > before,
-        RECOVERY_TIMEOUT_SECONDS,
-      );
-      assert.ok(writes, 'the database does not write');
-    },
-  };
-}
-
 function createSite(
   world: OwnerWorld,
   machines: InstalledMachines,
@@ -108,9 +66,11 @@ function createSite(
 ): Omit<Site, 'notifications'> {
   const [firstZone = ''] = world.zones.zones.keys();
   let nextInterruptMs = COMMAND_TIMEOUT_MS;
-  const connections = createSimulatedSsh(world, () => laptop);
-  const laptop: Laptop = openLaptop(world, home, {
-    programs: { builder: simulatedBuilder, openConnections: () => connections },
+  const root = openLaptop(world, home);
+  const install = createInstaller(world, new Map());
+  const laptop = openLaptop(world, home, {
+    builder: simulatedBuilder,
+    connections: createSimulatedSsh(world, { machines, root, install }),
     interruptAfterMs: () => nextInterruptMs,
   });
   const expecting =
@@ -181,7 +141,7 @@ export async function runOnSite(
     site.write('Dockerfile', 'CMD simulate polite\n');
     const violation = await world.run(async () => {
       for (const [name, cluster] of zones.zones) await admitMembers(cluster, name);
-      assert.ok(await world.waitFor(() => allVote(zones), RECOVERY_TIMEOUT_SECONDS));
+      assert.ok(await world.waitFor(() => allVote(zones), SETTLE_TIMEOUT_SECONDS));
       await script(site);
     });
     assert.equal(violation, undefined);

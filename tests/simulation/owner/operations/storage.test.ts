@@ -59,14 +59,14 @@ describe("a database's volume on simulated machines", () => {
       await skein('deploy');
       await database.expectWriting();
       write('passphrase', 'a passphrase of some length');
-      const saved = database.writeCount();
+      const saved = database.writes();
       assert.match(
         await skein(`backup all --volumes ${PASSPHRASE}`),
         /Saved the data of claim shop\/data/,
       );
       await skein('delete namespace shop');
       await skein('volumes purge --all --yes');
-      database.giveUpAfter(saved);
+      database.keepOnly(saved);
       await skein(`restore all --namespace shop ${PASSPHRASE}`);
       await database.expectWriting();
     }));

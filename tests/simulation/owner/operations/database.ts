@@ -1,0 +1,69 @@
+// The database of a site: writes once a second wherever it runs, and checks each of its starts.
+
+import assert from 'node:assert/strict';
+import { collectLossReports } from '../loss-reports.ts';
+import type { Machine, OwnerWorld } from '../world.ts';
+import { watchWriters, type Writer } from '../writers.ts';
+import type { InstalledMachines } from './installed-machines.ts';
+
+const RECOVERY_TIMEOUT_SECONDS = 180;
+
+export interface Database {
+  /** The name of the machine on which it runs now. */
+  readonly machine: () => string | undefined;
+  /** The machine on which it started last. */
+  readonly lastMachine: () => Machine | undefined;
+  /** Whether it acknowledges another write in time. Each start has already been checked for all earlier writes. */
+  readonly writesWithin: (seconds: number) => Promise<boolean>;
+  readonly expectWriting: () => Promise<void>;
+  /** Its acknowledged writes. */
+  readonly writes: () => readonly number[];
+  /** The owner gives up all other writes, as by a restore. */
+  readonly keepOnly: (writes: readonly number[]) => void;
+}
+
+export function watchDatabase(world: OwnerWorld, machines: InstalledMachines): Database {
+  const losses = collectLossReports(world);
+  let acknowledged: readonly number[] = [];
+  let writeCount = 0;
+  let lastMachine: Machine | undefined;
+
+  const checkLoss = async ({ zone, member }: Machine, lost: readonly number[]): Promise<void> => {
+    while (!(await losses.read(zone))) await world.sleep(1);
+    const { length } = lost.filter((value) => !losses.covers(value));
+    if (length > 0)
+      world.fail('stale', `the database started on ${member.name} without ${length} writes`);
+  };
+  const checkStart = ({ machine, path }: Writer): void => {
+    const content = new Set(machines.of(machine.member).files.read(path));
+    world.note(`the database starts on ${machine.member.name} with ${content.size} writes`);
+    lastMachine = machine;
+    const lost = acknowledged.filter((value) => !content.has(value));
+    acknowledged = acknowledged.filter((value) => content.has(value));
+    if (lost.length > 0) world.spawn(checkLoss(machine, lost));
+    if (writers().length > 1) world.fail('overlap', 'the database runs twice');
+  };
+  const writers = watchWriters(world, checkStart);
+  world.every(1, () => {
+    const value = world.clock.wallMs();
+    for (const { machine, path } of writers()) {
+      if (!machines.of(machine.member).files.append(path, value)) continue;
+      acknowledged = [...acknowledged, value];
+      writeCount++;
+    }
+  });
+
+  const writesWithin = (seconds: number): Promise<boolean> => {
+    const before = writeCount;
+    return world.waitFor(() => writeCount > before, seconds);
+  };
+  return {
+    machine: () => writers()[0]?.machine.member.name,
+    lastMachine: () => lastMachine,
+    writesWithin,
+    expectWriting: async () =>
+      assert.ok(await writesWithin(RECOVERY_TIMEOUT_SECONDS), 'the database does not write'),
+    writes: () => acknowledged,
+    keepOnly: (writes) => (acknowledged = writes),
+  };
+}

@@ -1,0 +1,61 @@
+// Checks of what the laptop can do and is told: it reaches every zone that works, and `doctor` sees what is down.
+
+import { existsSync } from 'node:fs';
+import { usualLoginFile } from '../../../../cli/access/login-files.ts';
+import { ZONES } from '../sequence.ts';
+import {
+  databaseZone,
+  installedMachines,
+  installedZones,
+  zoneFlag,
+  type ProjectOwner,
+} from './project-owner.ts';
+
+/** A failure that lasts this long is not due to an election. */
+const RETRY_SECONDS = 20;
+/** The time that `doctor` has to notice a stopped workload. */
+const DIAGNOSIS_SECONDS = 60;
+
+/** Whether a leader of the zone runs, with a majority of its voters. */
+const hasQuorum = (owner: ProjectOwner, zone: string): boolean => {
+  const peers = installedMachines(owner, zone).filter(
+    ({ member }) => member.life?.peer !== undefined,
+  );
+  const statuses = peers.map(({ member }) => member.life?.peer?.store.status());
+  const { voters = [] } = statuses.find((status) => status?.role === 'leader') ?? {};
+  return peers.filter(({ member }) => voters.includes(member.name)).length > voters.length / 2;
+};
+
+export async function checkReach(owner: ProjectOwner): Promise<void> {
+  const { world, skein, home } = owner;
+  if (!existsSync(usualLoginFile(home))) return;
+  for (const zone of installedZones(owner)) {
+    // A zone gives the laptop its rights in the last step of `machines add`.
+    if ([...owner.unfinished].some(({ line }) => line.includes(`add ${zone}-p01`))) continue;
+    const flag = owner.removedZones.has(ZONES[0]) ? ` --zone ${zone}` : zoneFlag(zone);
+    const fails = async (): Promise<boolean> =>
+      hasQuorum(owner, zone) && !(await skein(`get nodes${flag}`)).isDone && hasQuorum(owner, zone);
+    if (!(await fails())) continue;
+    const losesQuorum = await world.waitFor(() => !hasQuorum(owner, zone), RETRY_SECONDS);
+    if (!losesQuorum && (await fails()))
+      world.fail('lockout', `zone ${zone} has a quorum, and the laptop cannot reach it`);
+  }
+}
+
+/** Runs `doctor`. If a service is down, that comes after the time that `doctor` has to notice it. */
+export async function checkDoctor(owner: ProjectOwner): Promise<void> {
+  const { world, skein, services, project, remedies } = owner;
+  const isDown = (service: string): boolean => services.machinesOf(service).length === 0;
+  const isWanted = (): boolean =>
+    project.workingVersion !== undefined &&
+    !project.isRestoring &&
+    !project.mayBeBroken &&
+    remedies.size === 0;
+  const down = ['db', 'web'].find(isDown);
+  const staysDown =
+    down !== undefined &&
+    !(await world.waitFor(() => !isDown(down) || !isWanted(), DIAGNOSIS_SECONDS));
+  const { isDone } = await skein(`doctor${zoneFlag(databaseZone(owner))}`);
+  if (isDone && staysDown && isDown(down))
+    world.fail('doctor', `doctor finds no fault while ${down} is down`);
+}

@@ -1,0 +1,39 @@
+// What operations have left behind in the site, once all of them are over.
+
+import type { Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
+import { CLAIM } from './project-files.ts';
+import {
+  CLAIMS_PATH,
+  installedMachines,
+  installedZones,
+  listObjects,
+  type ProjectOwner,
+} from './project-owner.ts';
+import { serviceOfPod } from './running-services.ts';
+
+async function leftoversIn(owner: ProjectOwner, zone: string): Promise<readonly string[]> {
+  const installed = installedMachines(owner, zone).map(({ member }) => member.name);
+  const ofNode = ({ metadata: { name = '' } = {}, spec }: Node): readonly string[] => {
+    if (!installed.includes(name)) return [`node ${name}`];
+    if (spec?.unschedulable === true) return [`the cordon of ${name}`];
+    return (spec?.taints ?? []).map(({ key }) => `the taint ${key} of ${name}`);
+  };
+  const nodes = await listObjects<Node>(owner, zone, '/api/v1/nodes');
+  const pods = await listObjects<Pod>(owner, zone, '/api/v1/pods');
+  const claims = await listObjects<PersistentVolumeClaim>(owner, zone, CLAIMS_PATH);
+  return [
+    ...nodes.flatMap(ofNode),
+    ...pods.flatMap(({ metadata: { name = '' } = {} }) =>
+      serviceOfPod(name) === undefined ? `pod ${name}` : [],
+    ),
+    // Skein tells the user of a claim with the writes that a failover has lost.
+    ...claims.flatMap(({ metadata: { name = '' } = {} }) =>
+      name === CLAIM || name.includes('-unreplicated-') ? [] : `claim ${name}`,
+    ),
+  ];
+}
+
+export async function findLeftovers(owner: ProjectOwner): Promise<readonly string[]> {
+  const found = await Promise.all(installedZones(owner).map((zone) => leftoversIn(owner, zone)));
+  return found.flat();
+}

@@ -1,0 +1,91 @@
+// Checks while the owner works: the services keep running, and no machine reboots unasked.
+
+import { alternativesTo, type ProjectOwner } from './project-owner.ts';
+import { isConditionTrue } from '../../../../actors/kinds/meta/conditions.ts';
+import { NAMESPACE } from '../applications.ts';
+import type { Machine } from '../world.ts';
+import { serviceOfPod } from './running-services.ts';
+
+/** A reboot, or the last copy of a volume, takes a third of this. */
+const PAUSE_LIMIT_SECONDS = 60;
+/** A machine may begin a requested reboot this long after the command has ended. */
+const REBOOT_DELAY_MS = 10_000;
+
+/** Whether planned work is the only thing that could stop a service. */
+function isOnlyPlannedWork(owner: ProjectOwner): boolean {
+  const { world, running, project } = owner;
+  return (
+    [...running].some(({ isPlanned }) => isPlanned) &&
+    owner.faults.isCalmSince(world.clock.monotonicMs()) &&
+    project.workingVersion !== undefined &&
+    !project.mayBeBroken
+  );
+}
+
+const runningLines = ({ running }: ProjectOwner): string =>
+  [...running].map(({ line }) => `skein ${line}`).join(' and ');
+
+/** The machines on which a container of `web` runs whose pod is ready, and not being deleted. */
+const servingMachines = ({ services }: ProjectOwner): readonly Machine[] =>
+  services.machinesOf('web').filter(({ cluster, member }) => {
+    const pods = cluster.up()[0]?.life.peer.objects.view.list('Pod', NAMESPACE) ?? [];
+    return pods.some(
+      ({ metadata, spec, status }) =>
+        serviceOfPod(metadata.name) === 'web' &&
+        spec?.nodeName === member.name &&
+        metadata.deletionTimestamp === undefined &&
+        isConditionTrue(status?.conditions, 'Ready'),
+    );
+  });
+
+function watchWeb(owner: ProjectOwner): void {
+  const { world, services } = owner;
+  let serving: readonly Machine[] = [];
+  const check = (): void => {
+    const before = serving;
+    serving = servingMachines(owner);
+    const hadElsewhere = before.some((machine) => alternativesTo(owner, machine).length > 0);
+    if (serving.length === 0 && hadElsewhere && isOnlyPlannedWork(owner))
+      world.fail('unavailable', `web has no ready replica during ${runningLines(owner)}`);
+  };
+  world.every(1, check);
+  // A command may begin and end within a second.
+  services.onStop(check);
+}
+
+function watchDatabasePauses(owner: ProjectOwner): void {
+  const { world, database, project, cordoned } = owner;
+  let pausedSeconds = 0;
+  world.every(1, () => {
+    const isHeld = project.isRestoring || cordoned.size > 0;
+    const isPaused = database.machine() === undefined && !isHeld && isOnlyPlannedWork(owner);
+    pausedSeconds = isPaused ? pausedSeconds + 1 : 0;
+    if (pausedSeconds > PAUSE_LIMIT_SECONDS)
+      world.fail(
+        'paused',
+        `the database was down for ${PAUSE_LIMIT_SECONDS} s of ${runningLines(owner)}`,
+      );
+  });
+}
+
+/** A reboot is wanted until its command has said that it is over. That of a killed command may still happen. */
+function watchReboots(owner: ProjectOwner): void {
+  const { world, machines, running, killed } = owner;
+  for (const { member } of world.machines) {
+    let [reboots, wantedMs] = [0, -Infinity];
+    world.every(1, () => {
+      const nowMs = world.clock.monotonicMs();
+      if ([...running, ...killed].some((operation) => operation.reboots?.includes(member.name)))
+        wantedMs = nowMs;
+      if (machines.of(member).reboots > reboots && nowMs - wantedMs > REBOOT_DELAY_MS)
+        world.fail('unasked', `${member.name} reboots after its command has ended`);
+      reboots = machines.of(member).reboots;
+    });
+  }
+}
+
+export function watchPlannedWork(owner: ProjectOwner): void {
+  watchWeb(owner);
+  watchDatabasePauses(owner);
+  watchReboots(owner);
+}

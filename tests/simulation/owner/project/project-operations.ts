@@ -1,0 +1,221 @@
+// The owner's operations on the project and its volume.
+
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Deployment } from 'kubernetes-types/apps/v1.d.ts';
+import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
+import { NAMESPACE } from '../applications.ts';
+import { CLAIM, VERSION_LABEL, writeProject } from './project-files.ts';
+import {
+  DEPLOYMENTS_PATH,
+  alternativesTo,
+  chooseMachine,
+  CLAIMS_PATH,
+  databaseZone,
+  installedMachines,
+  installedZones,
+  listObjects,
+  zoneFlag,
+  type PlanOperation,
+  type ProjectOwner,
+} from './project-owner.ts';
+
+const IN_NAMESPACE = `--namespace ${NAMESPACE}`;
+const BACKUP = 'shop.backup';
+const PASSPHRASE_FLAG = '--passphrase-file passphrase';
+/** For a pod that nothing keeps from starting. */
+const START_SECONDS = 60;
+
+/** Whether the database could run, as far as the owner knows. */
+const isDatabaseFree = ({ cordoned, project }: ProjectOwner): boolean =>
+  cordoned.size === 0 && !project.mayBeBroken && !project.isRestoring;
+
+async function unlessWriting(owner: ProjectOwner): Promise<string | undefined> {
+  const isFine = !isDatabaseFree(owner) || (await owner.database.writesWithin(START_SECONDS));
+  return isFine ? undefined : 'the database does not run';
+}
+
+/** The version in the service's Deployment. Undefined for a working database, which has none. */
+async function appliedVersion(owner: ProjectOwner, service: string): Promise<number | undefined> {
+  const deployments = await listObjects<Deployment>(owner, databaseZone(owner), DEPLOYMENTS_PATH);
+  const { spec } = deployments.find(({ metadata }) => metadata?.name === service) ?? {};
+  const version = spec?.template.metadata?.annotations?.[VERSION_LABEL];
+  return version === undefined ? undefined : Number(version);
+}
+
+/** `deploy`, or `deploy SERVICE` for a version in which that service keeps exiting. */
+const deploy: PlanOperation = (owner, [broken]) => {
+  const { project, home, parts } = owner;
+  if (project.isRestoring || (broken !== undefined && project.workingVersion === undefined))
+    return undefined;
+  const number = ++project.lastVersion;
+  return {
+    line: 'deploy --timeout 90s',
+    isEveryday: true,
+    isPlanned: true,
+    // Only the latest version is worth repeating.
+    prepare: async () => {
+      if (number !== project.lastVersion) return false;
+      const survive = parts.includes('declared') ? project.reachedGoal : undefined;
+      writeProject(home, parts, { number, broken, survive });
+      project.mayBeBroken ||= broken !== undefined;
+      return true;
+    },
+    isPossible: () => broken === undefined && owner.cordoned.size === 0,
+    brokenPromise: async () => {
+      if (broken !== undefined) return `${broken} keeps exiting`;
+      if ((await appliedVersion(owner, 'web')) !== number) return 'web has another version';
+      return owner.services.machinesOf('web').length === 0
+        ? 'web does not run'
+        : unlessWriting(owner);
+    },
+    brokenRefusal: async () =>
+      broken !== undefined && (await appliedVersion(owner, broken)) === number
+        ? `the broken version of ${broken} stays applied`
+        : undefined,
+    finish: (isDone) => {
+      if (!isDone || number !== project.lastVersion) return;
+      project.workingVersion = number;
+      project.mayBeBroken = false;
+    },
+  };
+};
+
+const rollBack: PlanOperation = (owner) =>
+  owner.project.isRestoring
+    ? undefined
+    : {
+        line: 'compose rollback',
+        isPlanned: true,
+        isPossible: () => false,
+        brokenPromise: () => unlessWriting(owner),
+      };
+
+const CLASS_OF_GOAL = { machine: 'replicated', zone: 'geo-replicated' } as const;
+
+/** `protect machine`, or `protect zone` */
+const protect: PlanOperation = (owner, [word]) => {
+  const { project } = owner;
+  const goal = word === 'zone' ? 'zone' : 'machine';
+  if (project.isRestoring || (project.goal !== 'nothing' && project.goal !== goal))
+    return undefined;
+  const hasRoom = (): boolean =>
+    goal === 'zone'
+      ? installedZones(owner).length === 3
+      : installedMachines(owner, databaseZone(owner)).length >= 3;
+  const previousGoal = project.goal;
+  project.goal = goal;
+  return {
+    line: `protect ${NAMESPACE} --survive ${goal}`,
+    isPlanned: true,
+    isPossible: () => hasRoom() && isDatabaseFree(owner) && !owner.parts.includes('single'),
+    brokenPromise: async () => {
+      const claims = await listObjects<PersistentVolumeClaim>(
+        owner,
+        databaseZone(owner),
+        CLAIMS_PATH,
+      );
+      const className = claims.find(({ metadata }) => metadata?.name === CLAIM)?.spec
+        ?.storageClassName;
+      return className === CLASS_OF_GOAL[goal]
+        ? unlessWriting(owner)
+        : `the claim has the class ${className}`;
+    },
+    finish: (isDone) => {
+      if (isDone) project.reachedGoal = goal;
+      else if (!hasRoom()) project.goal = previousGoal;
+    },
+  };
+};
+
+const moveVolume: PlanOperation = (owner, [word]) => {
+  const [source, target] = [owner.database.lastMachine(), chooseMachine(owner, word)];
+  if (source === undefined || target === undefined || owner.project.isRestoring) return undefined;
+  const isLocal = (): boolean => owner.project.goal === 'nothing';
+  return {
+    line: `volumes move ${CLAIM} --to ${target.member.name} ${IN_NAMESPACE}${zoneFlag(target.zone)}`,
+    isPlanned: true,
+    isPossible: () =>
+      isLocal() &&
+      isDatabaseFree(owner) &&
+      owner.database.lastMachine() === source &&
+      alternativesTo(owner, source).includes(target),
+    brokenPromise: async () => {
+      const why = await unlessWriting(owner);
+      const isElsewhere =
+        isLocal() && isDatabaseFree(owner) && owner.database.lastMachine() !== target;
+      return why ?? (isElsewhere ? `the database runs on ${owner.database.machine()}` : undefined);
+    },
+  };
+};
+
+const moveToZone: PlanOperation = (owner, [zone = '']) => {
+  if (owner.project.goal !== 'zone' || !installedZones(owner).includes(zone)) return undefined;
+  return {
+    line: `move ${NAMESPACE} --to ${zone}`,
+    isPlanned: true,
+    isPossible: () => false,
+    brokenPromise: async () => {
+      const why = await unlessWriting(owner);
+      const isElsewhere = isDatabaseFree(owner) && databaseZone(owner) !== zone;
+      return why ?? (isElsewhere ? `the database runs in ${databaseZone(owner)}` : undefined);
+    },
+  };
+};
+
+const backUp: PlanOperation = (owner) => {
+  const { project, home, database } = owner;
+  if (project.isRestoring) return undefined;
+  const writes = database.writes();
+  writeFileSync(join(home, 'passphrase'), 'a passphrase of some length');
+  return {
+    line: `backup ${BACKUP} --volumes ${PASSPHRASE_FLAG}`,
+    isPossible: () => isDatabaseFree(owner),
+    brokenPromise: async () =>
+      existsSync(join(home, `${BACKUP}.volumes`, `${NAMESPACE}.${CLAIM}`))
+        ? undefined
+        : 'the backup lacks the claim',
+    finish: (isDone) => void (isDone && (project.savedWrites = writes)),
+  };
+};
+
+/** Replaces the database's claim with that of the backup. The owner does nothing else with the project meanwhile. */
+const restore: PlanOperation = (owner) => {
+  const { project, database, skein } = owner;
+  const { savedWrites } = project;
+  if (savedWrites === undefined || owner.unfinished.size > 0 || !isDatabaseFree(owner))
+    return undefined;
+  project.isRestoring = true;
+  let isDeleted = false;
+  return {
+    line: `restore ${BACKUP} pvc/${CLAIM} ${IN_NAMESPACE} ${PASSPHRASE_FLAG}`,
+    prepare: async () => {
+      while (!isDeleted) {
+        if ((await skein('compose stop db')).isDone) {
+          database.keepOnly(savedWrites);
+          isDeleted = (await skein(`delete pvc ${CLAIM} --ignore-not-found ${IN_NAMESPACE}`))
+            .isDone;
+        }
+        if (!isDeleted && owner.faults.isCalmSince(owner.world.clock.monotonicMs()))
+          owner.world.fail('refused', 'the claim cannot be deleted for a restore');
+        if (!isDeleted) await owner.world.sleep(START_SECONDS);
+      }
+      return true;
+    },
+    isPossible: () => owner.cordoned.size === 0,
+    finish: async () => {
+      if (!(await skein('compose start db')).isDone) owner.remedies.add('compose start db');
+      project.isRestoring = false;
+    },
+  };
+};
+
+export const PROJECT_OPERATIONS: Readonly<Record<string, PlanOperation>> = {
+  deploy,
+  rollback: rollBack,
+  protect,
+  'move-volume': moveVolume,
+  move: moveToZone,
+  backup: backUp,
+  restore,
+};

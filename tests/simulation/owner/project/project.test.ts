@@ -1,0 +1,51 @@
+// The owner of a project installs, signs in and operates a site with the real commands, and its runs can be repeated.
+
+import assert from 'node:assert/strict';
+import { expectPass } from '../expect-pass.ts';
+import { runSequence } from '../run-sequence.ts';
+import { formatSequence, parseSequence } from '../sequence.ts';
+import { generateProjectSequence } from './generator.ts';
+
+/** The laptop's command lines with their exit codes. Fails if a check fails. */
+async function commandsOf(sequence: string): Promise<string> {
+  const transcript: string[] = [];
+  const print = (line: string): void => void transcript.push(line);
+  const { violation } = await runSequence(parseSequence(sequence), { print });
+  assert.equal(violation, undefined, transcript.join('\n'));
+  return transcript.flatMap((line) => /laptop\$ skein (.*)/.exec(line)?.[1] ?? []).join('\n');
+}
+
+describe('the simulated owner of a project', () => {
+  it('grows from one machine, and finishes commands that were killed or interrupted', async () => {
+    const commands = await commandsOf(
+      '1 project: add aws 2 kill=6; again; wait 20; move-volume last interrupt=1; again; backup; restore; reboot second; remove second',
+    );
+    assert.match(
+      commands,
+      /machines add aws-p02 aws-p03 .* => 137\n(.*\n)*machines add aws-p02 aws-p03 .* => 0/,
+    );
+    assert.match(commands, /volumes move .* => 1\n(.*\n)*volumes move .* => 0/);
+    for (const command of ['restore', 'machines reboot', 'machines remove'])
+      assert.match(commands, new RegExp(`^${command} .* => 0$`, 'm'));
+  });
+
+  it('adds zones, which its login administers, and moves its database there', async () => {
+    const commands = await commandsOf(
+      '1 project: add office 1; add paris 1; wait 45; protect zone; move paris; look',
+    );
+    assert.match(commands, /^move shop --to paris => 0$/m);
+    assert.match(commands, /^get nodes --zone office => 0$/m);
+  });
+
+  it('repeats a run exactly, although keys differ between runs', async () => {
+    const sequence = parseSequence('2 project: add aws 1; deploy kill=4; again; deploy web');
+    assert.deepEqual(await expectPass(sequence), await expectPass(sequence));
+  });
+
+  it('has sequences that are the same after they were printed and parsed', () => {
+    for (let seed = 1; seed <= 200; seed++) {
+      const generated = generateProjectSequence(seed);
+      assert.deepEqual(parseSequence(formatSequence(generated)), generated);
+    }
+  });
+});
