@@ -123,7 +123,7 @@ function createLifeline(
       if (killed.aborted) return never();
       const sent = start();
       if (isCounted && ++writeCount === disturbance.afterWrites) signals[disturbance.type].abort();
-      return sent.finally(() => (killed.aborted ? never() : undefined));
+      return Promise.allSettled([sent]).then(() => (killed.aborted ? never() : sent));
     },
   };
 }

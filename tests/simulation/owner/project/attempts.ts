@@ -18,7 +18,7 @@ function remediesIn(output: string, { line }: Operation): readonly string[] {
 }
 
 export async function followRemedies({ remedies, skein }: ProjectOwner): Promise<void> {
-  for (const remedy of [...remedies]) {
+  for (const remedy of remedies) {
     const { isDone, output } = await skein(remedy);
     if (isDone || output.includes('not found')) remedies.delete(remedy);
   }

@@ -31,7 +31,9 @@ export function watchServices({ machines }: OwnerWorld): RunningServices {
   }
   return {
     machinesOf: (service) =>
-      [...running.values()].filter((container) => container.service === service).map(({ machine }) => machine),
+      [...running.values()]
+        .filter((container) => container.service === service)
+        .map(({ machine }) => machine),
     onStop: (listener) => void listeners.push(listener),
   };
 }

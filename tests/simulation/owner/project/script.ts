@@ -83,7 +83,7 @@ async function finishWork(owner: ProjectOwner, attempt: Attempt): Promise<void> 
   if (!faults.isCalmSince(world.clock.monotonicMs())) await world.sleep(SETTLE_SECONDS);
   await checkReach(owner);
   await followRemedies(owner);
-  for (const operation of [...owner.unfinished]) await attempt(operation);
+  for (const operation of owner.unfinished) await attempt(operation);
   for (const _ of installedMachines(owner))
     await performOperation(owner, attempt, parseStep('uncordon'));
   await followRemedies(owner);

@@ -11,6 +11,7 @@ import {
   writerGrantKey,
 } from '../../../../../actors/zone/federation/charter/takeover-rule.ts';
 import { decideVote, voteKey } from '../../../../../actors/zone/federation/charter/vote.ts';
+import { epochOf } from '../../../../../consensus/index.ts';
 import { recordsOf } from '../../../objects/view-of.ts';
 
 const charterWith = (primary: Pick<PrimaryRecord, 'zone' | 'takeover'>): Charter => ({
@@ -47,7 +48,7 @@ describe('a voting zone', () => {
     const earlier = { counter: 0, id: 'c' };
     const voted = (accepted: Charter): object => ({
       [voteKey]: {
-        log: 1,
+        log: epochOf(recordsOf({})),
         promised: earlier,
         accepted: { ballot: earlier, by: 'c', charter: accepted },
       },
