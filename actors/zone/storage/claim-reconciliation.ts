@@ -77,7 +77,7 @@ export function reconcileClaim(
   if (claim.status?.phase === 'Lost') return NO_PLAN;
   const className = classFor(view, records, claim);
   if (className !== undefined) return update(withClass(claim, className));
-  return refusal === undefined ? bindClaim(view, claim, moment) : NO_PLAN;
+  return refusal === undefined ? bindClaim(view, records, claim, moment) : NO_PLAN;
 }
 
 /** The class that an unbound claim gets; undefined if it has it. A replicated claim has one class in all zones. */
@@ -146,7 +146,20 @@ function keepBound(view: ObjectView, records: StoreView, claim: Claim, moment: M
   };
 }
 
-function bindClaim(view: ObjectView, claim: Claim, { nowMs }: Moment): Plan {
+/** A claim may have grown just before a failover. Its replicated volume is bound anyway, and grows afterwards. */
+function replicatedVolumeOf(
+  view: ObjectView,
+  records: StoreView,
+  claim: Claim,
+): Stored<'PersistentVolume'> | undefined {
+  const { namespace, name } = claim.metadata;
+  const { id = '' } = replicatedClaim(primaryOf(records, namespace), name) ?? {};
+  const volume = view.get('PersistentVolume', '', id);
+  if (volume === undefined || !isBoundTo(volume, claim)) return undefined;
+  return bestVolume([volume], withStorage(claim, '0'));
+}
+
+function bindClaim(view: ObjectView, records: StoreView, claim: Claim, { nowMs }: Moment): Plan {
   const className = storageClassOf(claim);
   const storageClass = view.get('StorageClass', '', className);
   const volumes = view.list('PersistentVolume');
@@ -154,7 +167,7 @@ function bindClaim(view: ObjectView, claim: Claim, { nowMs }: Moment): Plan {
   const isChosen = (claim.spec?.volumeName ?? '') !== '';
   const isFree = isChosen || !waitsForConsumer(storageClass);
   const offered = isFree ? volumes : volumes.filter((volume) => isBoundTo(volume, claim));
-  const volume = bestVolume(offered, claim);
+  const volume = bestVolume(offered, claim) ?? replicatedVolumeOf(view, records, claim);
   if (volume !== undefined) {
     const both = bound(claim, volume, nowMs);
     return {

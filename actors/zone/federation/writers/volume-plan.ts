@@ -52,6 +52,7 @@ import {
   LOCAL_CLASS,
   SELECTED_NODE,
   volumeStatus,
+  storageBytes,
 } from '../../../objects/storage/volume-claims.ts';
 import type { Moment } from '../../duties/controller.ts';
 import { isAuxiliaryVolume } from '../../../objects/storage/volume-moves.ts';
@@ -110,6 +111,9 @@ const inRole = <V extends PersistentVolume>(
 ): V => {
   const { [STANDBY_MARK]: _mark, ...annotations } = volume.metadata?.annotations ?? {};
   const finalizers = finalizersOf(volume).filter((name) => name !== REPLICATION_FINALIZER);
+  const { capacity = {} } = volume.spec ?? {};
+  // After a takeover, the claim may grow its volume before the volume has its new role.
+  const hasGrown = isPrimary && storageBytes(capacity) > storageBytes({ storage: claim.storage });
   return {
     ...volume,
     metadata: isPrimary
@@ -117,7 +121,7 @@ const inRole = <V extends PersistentVolume>(
       : { ...volume.metadata, annotations: { ...annotations, [STANDBY_MARK]: 'true' }, finalizers },
     spec: {
       ...volume.spec,
-      capacity: { storage: claim.storage },
+      capacity: hasGrown ? capacity : { storage: claim.storage },
       persistentVolumeReclaimPolicy: isPrimary ? claim.reclaimPolicy : 'Delete',
     },
   };
