@@ -111,8 +111,12 @@ export function primaryZoneOf(
   const { namespace, name } = claim.metadata;
   const primary = primaryOf(records, namespace);
   if (primary === undefined) return undefined;
+  // A claim that a former home zone has replayed names that zone, whose report of its volume may come later.
+  const lacksVolume = (zone: string): boolean =>
+    zone === ownZone(records) || hasYielded(records, zone, claim.metadata, primary);
   const isNew = (): boolean =>
     hasGeoClass(view, claim) &&
+    chosenZones(records, claim).every(lacksVolume) &&
     zonesWithVolume(records, claim).every((zone) => zone === primary.zone);
   return replicatedClaim(primary, name) !== undefined || isNew() ? primary.zone : undefined;
 }
