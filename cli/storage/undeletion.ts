@@ -187,6 +187,26 @@ async function prepareNamespace(
   return own;
 }
 
+/** Like `until`, but fails once the namespace has been deleted. One of the same name has nothing to do with the volume. */
+async function whileNamespaceLasts(
+  until: Await,
+  client: Client,
+  namespace: string,
+): Promise<Await> {
+  const readUid = async (): Promise<string | undefined> =>
+    (await findInZone(client.api.namespaces, namespace))?.metadata.uid;
+  let uid: string | undefined;
+  await until(async () => void (uid = await readUid()));
+  return (step) =>
+    until(async () => {
+      if ((await readUid()) !== uid)
+        throw refused(
+          `Namespace ${namespace} was deleted meanwhile. Repeat this command to continue.`,
+        );
+      return step();
+    });
+}
+
 /** A move that was under way may have taken the volume from the holder to another zone. */
 async function whyUnbound(
   zones: Trash['zones'],
@@ -228,8 +248,8 @@ export async function undeleteVolume(
 ): Promise<Copy> {
   const { terminal } = context;
   const { namespace, claim, name } = options;
-  const until = awaitingUntil(context, options.timeoutMs);
-  const trash = await settledTrash(context, options, until);
+  const untilTimeout = awaitingUntil(context, options.timeoutMs);
+  const trash = await settledTrash(context, options, untilTimeout);
   terminal.err(unknownText(trash));
   const copy = chooseCopy(trash, options);
   terminal.out(`Taking ${copyText(copy)}.\n`);
@@ -238,7 +258,8 @@ export async function undeleteVolume(
       terminal.out(`  The trash keeps ${copyText(other)}.\n`);
 
   const { client: holder } = zoneOfCopy(trash, copy);
-  const writer = await prepareNamespace(context, trash, copy, options, until);
+  const writer = await prepareNamespace(context, trash, copy, options, untilTimeout);
+  const until = await whileNamespaceLasts(untilTimeout, writer, namespace);
   const { status } = await holder.api
     .volumeUndeletions(namespace)
     .create<VolumeUndeletion & { readonly status: { readonly volume: string } }>({

@@ -160,4 +160,20 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       'a failover that was under way when the home zone returned blocks every later change of the charter',
   },
+  {
+    sequence: '180326 files goal: grow files 2Mi; off writer 50; wait end+15',
+    found: 'a claim that has grown just before a failover never binds to its smaller standby',
+  },
+  {
+    sequence:
+      '180098 files goal: erase files; wait 3; isolate writer 50; wait 45; apply extra @paris; wait 1; apply files; move office; wait 15; evacuate aws; open aws; wait 15',
+    found:
+      'the primary zone creates an empty volume for a claim that a cut-off home zone has created and replayed',
+  },
+  {
+    sequence:
+      '180407 files machines=3,1,1: erase files @office &; wait 1; evacuate paris; wait 10; evacuate writer @aws &; wait 10; evacuate writer; wait stop; open writer &; wait stop; open writer @aws &; wait stop; spread aws,office,paris @aws &; wait 3; open paris @paris; failover @aws &; wait stop; undelete files &; start-over undelete @aws &; wait stop; evacuate office @office; wait stop; evacuate paris @paris; wait stop; erase files @paris',
+    found:
+      '`volumes undelete` creates its claim in the successor of a namespace that was deleted meanwhile',
+  },
 ];
