@@ -176,4 +176,16 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       '`volumes undelete` creates its claim in the successor of a namespace that was deleted meanwhile',
   },
+  {
+    sequence:
+      '190300 files goal: isolate writer 70; wait 25; unspread @aws; wait 10; spread aws,office,paris @aws; stop files @office; wait end+15',
+    found:
+      'an object that a cut-off home zone has deleted and created again ends the mirroring in that zone',
+  },
+  {
+    sequence:
+      '190300 files goal: isolate writer 90; wait 25; erase files @aws; apply files @aws; wait 20; stop files @office; wait end+15',
+    found:
+      'a claim without a volume, created again in a cut-off home zone, ends the mirroring in that zone',
+  },
 ];

@@ -38,6 +38,7 @@ import {
   unreplicatedPrefix,
   type UnreplicatedWrite,
 } from '../../../objects/federation/unreplicated-records.ts';
+import { hasVolume } from '../../../objects/federation/volume-reports.ts';
 
 export interface ReplayedWrite {
   readonly home: string;
@@ -101,20 +102,29 @@ const adopted = ({ at, key }: LocalObject, home: string, uid: string): Change =>
   value: formatOrigin({ revision: 0, home, uid, isActedOnHere: RUNS_ONCE.has(key.kind) }),
 });
 
+/** An object that was deleted and created again is another object, although the new home zone knows its name. */
+const isCreation = ({ isNew, before, after }: UnreplicatedWrite): boolean =>
+  isNew === true ||
+  (before !== undefined && after !== undefined && before.metadata?.uid !== after.metadata?.uid);
+
 /**
  * Resolves the creations whose name the new home zone has used as well: its object wins. Workloads that run once and
- * claims hold data, so they remain conflicts for a person to resolve.
+ * claims with a volume hold data, so they remain conflicts for a person to resolve.
  */
 export const yieldedCreations = (
   replays: readonly Replay[],
   listed: ReadonlyMap<string, { readonly uid: string }>,
 ): readonly Change[] =>
   replays.flatMap((replay) => {
-    const { at, key, edit } = replay;
+    const { view, at, key, edit } = replay;
     const theirs = listed.get(at);
-    if (edit.isNew !== true || theirs === undefined) return [];
+    if (!isCreation(edit) || theirs === undefined) return [];
     const why = settled(replay, `${edit.home} has created an object with this name, too`);
-    const holdsData = RUNS_ONCE.has(key.kind) || key.kind === 'PersistentVolumeClaim';
+    const claim =
+      key.kind === 'PersistentVolumeClaim'
+        ? view.get(key.kind, key.namespace, key.name)
+        : undefined;
+    const holdsData = RUNS_ONCE.has(key.kind) || (claim !== undefined && hasVolume(claim));
     return holdsData ? [why] : [why, adopted(replay, edit.home, theirs.uid)];
   });
 
