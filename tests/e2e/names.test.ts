@@ -69,7 +69,7 @@ const ask = (host) => new Promise((settle) => {
   get({ host, port, ca, path: '/api/v1', headers, agent: false }, (answer) => {
     answer.resume();
     answer.on('end', () => settle(answer.statusCode));
-  }).on('error', (error) => settle(error.message));
+  }).on('error', (error) => settle(error.code ?? error.message));
 });
 (async () => {
   const failures = new Set();
@@ -144,6 +144,6 @@ describe('containers on three machines', function () {
     const [address, ...failures] = JSON.parse(await asking) as readonly string[];
     assert.equal(address, '10.96.0.1:443');
     // Until the others notice that the peer is dead, connections are routed to it and refused. Nothing else may fail.
-    for (const why of failures) assert.match(why, /ECONNREFUSED|ECONNRESET|socket hang up/);
+    for (const why of failures) assert.match(why, /^(ECONNREFUSED|ECONNRESET)$/);
   });
 });
