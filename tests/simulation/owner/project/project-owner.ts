@@ -21,7 +21,7 @@ export interface Operation {
   readonly isEveryday?: true;
   /** Planned work, during which the workloads must keep serving. */
   readonly isPlanned?: true;
-  /** The machines that it takes out of service for good, or until `uncordon`. */
+  /** The machines that it takes out of service permanently, or until `uncordon`. */
   readonly vacates?: readonly string[];
   readonly reboots?: readonly string[];
   /** After exit code 0: how the promised state is missing, if it is. */
