@@ -28,6 +28,8 @@ export interface Request {
   readonly isOfAllZones?: boolean;
   /** The server's warnings are not shown, because the user did not write the object. */
   readonly isQuiet?: boolean;
+  /** Called with the status code of a successful response. */
+  readonly onStatus?: (code: number) => void;
 }
 
 export interface SocketRequest {

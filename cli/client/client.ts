@@ -228,7 +228,10 @@ export function createClient(options: ClientOptions): Client {
       warned.add(message);
     }
     const code = response.statusCode ?? 0;
-    if (code >= 200 && code < 300) return response;
+    if (code >= 200 && code < 300) {
+      request.onStatus?.(code);
+      return response;
+    }
     const failure = refusal(code, await readText(clock, response), order[0]!);
     if (failure.status?.isShed !== true || retries === 0) throw failure;
     options.note('The zone is overloaded; trying again.');

@@ -22,7 +22,7 @@ import {
   draft,
   mayNeedAdmission,
 } from './admission-step.ts';
-import { catchUp, commit, ATTEMPTS_LIMIT, type Also } from './commit.ts';
+import { catchUp, commit, commitUnchanged, ATTEMPTS_LIMIT, type Also } from './commit.ts';
 import { namedDefinition } from './definition-writes.ts';
 import { isFinished } from './deletion.ts';
 import { retiredKeyWarnings } from './retired-secret-keys.ts';
@@ -255,7 +255,8 @@ export async function change(
     }
     await exchange.pause?.();
     if (unchanged(exchange, old, next) && !isFinished(exchange.definition.id, next)) {
-      if (caughtUp !== undefined) return { object: old, removed: false };
+      if (caughtUp !== undefined && (dryRun || (await commitUnchanged(exchange, old))))
+        return { object: old, removed: false };
       caughtUp = await catchUp(exchange);
       continue;
     }

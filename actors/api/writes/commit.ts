@@ -1,8 +1,10 @@
 // Writes a transaction through the leader in limited time, and turns refusals into errors for the client.
 
-import type { Transaction } from '../../../consensus/index.ts';
+import { atRevision, type Transaction } from '../../../consensus/index.ts';
 import { assert, failed, SkeinError, type Result } from '../../../runtime/index.ts';
 import { isConfiguring, underAdmission } from '../../objects/store/admission-record.ts';
+import type { KubernetesObject } from '../../kinds/kinds.ts';
+import { objectKey, storeKey } from '../../objects/store/object-keys.ts';
 import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { TARGET_DELAY_MS, type WindowLimits } from '../../objects/congestion-window.ts';
@@ -10,6 +12,7 @@ import { QUEUE_TIMEOUT_MS } from '../flow/flow-control.ts';
 import { tenantOf } from '../flow/tenant.ts';
 import { attributesOf } from '../authorization/attributes.ts';
 import { heldHome, remoteStart } from '../federation/spread-write.ts';
+import { recordSuccessorWrite, replayPrecondition } from '../federation/replay-order.ts';
 import { awaitReplication } from '../federation/replication-wait.ts';
 import { namesOf, type Exchange } from '../exchange.ts';
 import { fromSkeinError, unavailable } from '../status.ts';
@@ -47,13 +50,18 @@ export async function commit(
   const compare = [
     ...also.compare,
     ...heldHome(exchange),
+    ...replayPrecondition(exchange),
     ...underDefinition(exchange),
     ...(isConfiguring(exchange.definition.id)
       ? []
       : underAdmission(gateway.store.view, exchange.admittedAt)),
   ];
-  const success = [...also.success, ...remoteStart(exchange, writes)];
   const [first] = writes;
+  const success = [
+    ...also.success,
+    ...remoteStart(exchange, writes),
+    ...(first?.type === 'update' ? recordSuccessorWrite(exchange, first.object) : []),
+  ];
   const userWrite = first && recordedWrite(exchange, first);
   const outcome = await throughGate(exchange, () =>
     withDeadline(exchange, gateway.objects.write(writes, { compare, success }, behalf)),
@@ -71,6 +79,18 @@ export async function commit(
   }
   const name = writes[0]?.object.metadata?.name ?? route.name;
   throw fromSkeinError(outcome.error, namesOf(exchange), name);
+}
+
+/** Completes an update that changes nothing. Resolves with false if the object has changed meanwhile. */
+export async function commitUnchanged(
+  exchange: Exchange,
+  object: KubernetesObject,
+): Promise<boolean> {
+  const success = recordSuccessorWrite(exchange, object);
+  if (success.length === 0) return true;
+  const key = storeKey(objectKey(exchange.definition.id, object));
+  const compare = [atRevision(key, Number(object.metadata?.resourceVersion))];
+  return (await commit(exchange, [], { compare, success })) !== undefined;
 }
 
 /** Each verb is a flow of its own, so a flood of creates does not delay the deletion or the patch that ends it. */

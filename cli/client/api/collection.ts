@@ -32,7 +32,7 @@ export type Query = Readonly<Record<string, string | number | boolean | undefine
 
 export interface RequestOptions extends Pick<
   Request,
-  'timeoutMs' | 'isOfOwnZone' | 'isOfAllZones' | 'isQuiet'
+  'timeoutMs' | 'isOfOwnZone' | 'isOfAllZones' | 'isQuiet' | 'onStatus'
 > {
   /** Such as `labelSelector` or `dryRun`. */
   readonly query?: Query;

@@ -8,14 +8,14 @@ import type { Terminal } from '../../shell/terminal.ts';
 import type { Application } from '../translate/context.ts';
 import { checkHosts } from './checks.ts';
 import type { KnownImages } from './known-images.ts';
-import { claimText, planDeployment, planText, type Plan } from './plan.ts';
+import { claimText, isChanged, planDeployment, planText, type Plan } from './plan.ts';
 import { checkPorts } from './port-check.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { removeObsolete } from './removal.ts';
 import { rerunServices } from './reruns.ts';
 import { rollOut, type Rollout } from './rollout.ts';
 import { recordVersion } from './versions.ts';
-import { manifestsOf } from '../translate/translate.ts';
+import { manifestsOf, objectsOfService } from '../translate/translate.ts';
 
 /** A user whose role is bound in the namespace may not read the Namespace itself. */
 export const hasNamespace = (objects: ProjectObjects): Promise<boolean> =>
@@ -66,6 +66,20 @@ export async function showPlan(
   return { plan, reruns, text };
 }
 
+/**
+ * In a spread namespace, a former home zone may still replay a `compose down` that it accepted while it was cut off.
+ * The home zone refuses that for the objects that were applied since.
+ */
+async function confirmUnchanged({ objects, app, plan }: Rollout): Promise<void> {
+  const wanted = [...app.claims, ...app.services.flatMap(objectsOfService)];
+  const unchanged = wanted.filter((object) => !isChanged(plan, object));
+  if (unchanged.length === 0) return;
+  const placement = await objects.get('Placement', 'placement').catch((error: unknown) => {
+    if (!isForbidden(error)) throw error;
+  });
+  if (placement !== undefined) for (const object of unchanged) await objects.apply(object);
+}
+
 /** Throws if a service fails. `summary` describes the version in the project's history. */
 export async function carryOut(
   rollout: Rollout,
@@ -73,6 +87,7 @@ export async function carryOut(
   summary: string,
 ): Promise<void> {
   const { objects, app, plan, terminal } = rollout;
+  await confirmUnchanged(rollout);
   await rollOut(rollout);
   // A quota may allow no further ConfigMap.
   await recordVersion(objects, app, images, summary).catch((error: unknown) => {

@@ -165,10 +165,14 @@ export async function applyManifest(
       const live =
         found === undefined || isDryRun ? found : await takeOver(client, objects.path(name), found);
       const wanted = wantedOf(placed, live !== undefined);
-      const applied = await objects.patchAs(APPLY_PATCH, name, wanted, { query });
+      let status = 0;
+      const onStatus = (code: number): void => void (status = code);
+      const applied = await objects.patchAs(APPLY_PATCH, name, wanted, { query, onStatus });
       if (!acceptsEnding && isDoomed(live, applied))
         throw refused('it is being deleted, and will disappear. Try again when it is gone.');
-      if (live === undefined) return 'created';
+      // The home zone may have an object that this zone has not mirrored, or the other way round.
+      if (status === 201) return 'created';
+      if (live === undefined) return 'configured';
       if (isSame(live, applied)) return 'unchanged';
       if (!isDryRun || zoneOf(live) === '') return 'configured';
       // The home zone answers a dry run, and its object differs from a mirror in status, volume and addresses.

@@ -70,12 +70,11 @@ const apply: OwnerCommand = async (owner, call) => {
   if (apps.get(app) === 'undeleting' && !(await finishUndeletion(owner, call))) return false;
   if (apps.get(app) === 'absent') {
     checker.forgetTrash(app);
-    const applied = isStatefulSet(app)
-      ? undefined
-      : await laptop.run(call.zone, 'apply -f -', claimManifest(app));
-    if (applied?.isDone === false) return false;
-    if (applied?.output.includes(' created') !== false) unreplicatedDeletions.delete(app);
-    if (apps.get(app) === 'absent' && !unreplicatedDeletions.has(app)) apps.set(app, 'created');
+    const hasClaim =
+      isStatefulSet(app) || (await laptop.skein(call.zone, 'apply -f -', claimManifest(app)));
+    if (!hasClaim) return false;
+    unreplicatedDeletions.delete(app);
+    if (apps.get(app) === 'absent') apps.set(app, 'created');
   }
   const isApplied = await laptop.skein(call.zone, 'apply -f -', workloadManifest(app));
   // The owner repeats this step while the claim may still disappear.

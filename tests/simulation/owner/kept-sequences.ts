@@ -188,4 +188,9 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       'a claim without a volume, created again in a cut-off home zone, ends the mirroring in that zone',
   },
+  {
+    sequence:
+      '200090 files: drop-standby files &; wait 15; drop-standby files; wait 3; isolate writer-machine 120; wait end-1; erase files; retire writer; wait 15; apply files @aws; off writer 5; wait end-1',
+    found: 'the replay of a deletion removes a claim that the owner has applied again since',
+  },
 ];

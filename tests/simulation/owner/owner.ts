@@ -19,7 +19,7 @@ export interface Owner {
   readonly apps: Map<string, ClaimState>;
   /**
    * The applications whose claim was deleted with the warning that only one zone has the write, and has not been
-   * created since. A claim of that name may be the old one, which the deletion has yet to reach.
+   * applied since. A claim of that name may be the old one, which the deletion has yet to reach.
    */
   readonly unreplicatedDeletions: Set<string>;
   /** The steps that undo the owner's stops, cordons and evacuations. A failed command may have taken effect, too. */

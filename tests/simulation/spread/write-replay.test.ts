@@ -18,15 +18,16 @@ describe('the writes of an isolated home zone', () => {
   before(async () => {
     shop = await spreadShop(385);
     const post = (path: string, body: object) => shop.send('paris', 'POST', path, body);
-    for (const name of ['changed', 'deleted', 'contested'])
+    for (const name of ['changed', 'deleted', 'contested', 'confirmed', 'reapplied'])
       await post(`${CORE}/configmaps`, named(name, 'old'));
     await post(`${CORE}/secrets`, named('changed', base64('old')));
     await post(`${APPS}/deployments`, workload('web'));
 
     await shop.isolateParis();
-    for (const name of ['changed', 'contested'])
+    for (const name of ['changed', 'contested', 'confirmed'])
       await shop.send('paris', 'PATCH', `${CORE}/configmaps/${name}`, named(name, 'late'));
-    await shop.send('paris', 'DELETE', `${CORE}/configmaps/deleted`);
+    for (const name of ['deleted', 'reapplied'])
+      await shop.send('paris', 'DELETE', `${CORE}/configmaps/${name}`);
     await shop.send('paris', 'PATCH', `${CORE}/secrets/changed`, named('changed', base64('late')));
     await shop.send('paris', 'PATCH', `${APPS}/deployments/web`, {
       spec: { template: { metadata: { labels: { version: '2' } } } },
@@ -40,6 +41,8 @@ describe('the writes of an isolated home zone', () => {
     home = await shop.failedOver();
     await shop.send(home, 'PATCH', `${CORE}/configmaps/contested`, named('contested', 'theirs'));
     await shop.send(home, 'POST', `${CORE}/configmaps`, named('both', 'theirs'));
+    for (const name of ['confirmed', 'reapplied'])
+      await shop.send(home, 'PATCH', `${CORE}/configmaps/${name}`, named(name, 'old'));
     shop.zones.heal();
     await shop.zones.pass(40_000);
   });
@@ -61,14 +64,19 @@ describe('the writes of an isolated home zone', () => {
     }
   });
 
-  it("lose against the successor's writes to the same object, and only those are listed", () => {
+  it("lose against the successor's writes to the same object, also those that changed nothing, and only those are listed", () => {
     for (const name of ['contested', 'both'])
       assert.deepEqual(valuesOf('ConfigMap', name), ['theirs']);
+    for (const name of ['confirmed', 'reapplied'])
+      assert.deepEqual(valuesOf('ConfigMap', name), ['old']);
+    const refusal = `${home} refused it: a user has written the object there since`;
     assert.deepEqual(
       storedUnreplicatedWrites(shop.records('paris')).map(([key, { why }]) => `${key}: ${why}`),
       [
         `/registry/configmaps/shop/both: ${home} has created an object with this name, too`,
+        `/registry/configmaps/shop/confirmed: ${refusal}`,
         `/registry/configmaps/shop/contested: ${home} has changed it since`,
+        `/registry/configmaps/shop/reapplied: ${refusal}`,
       ],
     );
     assert.equal(shop.condition('Ready')?.status, 'True');

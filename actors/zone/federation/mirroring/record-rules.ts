@@ -23,6 +23,7 @@ import {
 } from '../../../objects/federation/mirrored-kinds.ts';
 import { spreadOf } from '../../../objects/federation/charter.ts';
 import { deletionRecordOf, deletionsPrefix } from '../../../objects/federation/deletion-records.ts';
+import { successorWritesPrefix } from '../../../objects/federation/successor-writes.ts';
 import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
 import {
   formatOrigin,
@@ -85,6 +86,16 @@ export const mirroringRules: readonly RecordRule[] = [
       return isWithObject || isMirroringDuty(behalf)
         ? undefined
         : 'a deletion is recorded only by the write that deletes the object';
+    },
+  },
+  {
+    prefix: successorWritesPrefix,
+    refuse: ({ key, value }, { behalf }) => {
+      if (value === undefined && isMirroringDuty(behalf)) return undefined;
+      const { namespace = '', name = '' } = behalf?.type === 'user' ? behalf.action : {};
+      const isOfRequest =
+        key.startsWith(`${successorWritesPrefix}${namespace || name}/`) && key.endsWith(`/${name}`);
+      return isOfRequest ? undefined : "only a user's request for the object may write it";
     },
   },
   {

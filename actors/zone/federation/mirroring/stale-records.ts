@@ -12,6 +12,10 @@ import { charterOf, ownZone, isSpreadTo, spreadOf } from '../../../objects/feder
 import { DELETIONS_LIMIT, deletionsPrefix } from '../../../objects/federation/deletion-records.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { parseAssignmentKey, wasPassedOn } from '../../../objects/federation/job-assignments.ts';
+import {
+  isWrittenSinceTakeover,
+  successorWritesPrefix,
+} from '../../../objects/federation/successor-writes.ts';
 import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
 import { ALL_COUNTS_PREFIX, distributionPrefix } from '../../../objects/federation/zone-records.ts';
 import type { Change } from './change-stream.ts';
@@ -42,7 +46,15 @@ export function staleRecords(view: ObjectView, records: StoreView): readonly Cha
     const workload = about && view.get(about.kind, about.namespace, about.name);
     return workload !== undefined && wasPassedOn(records, about!.kind, workload);
   };
+  const isObsoleteWrite = ({ path }: { path: string[] }): boolean => {
+    const at = `/${path.slice(1).join('/')}`;
+    const key = parseStoreKey(at);
+    return (
+      key === undefined || records.get(at) === undefined || !isWrittenSinceTakeover(records, key)
+    );
+  };
   const stale = [
+    ...under(successorWritesPrefix).filter(isObsoleteWrite),
     ...BY_NAMESPACE.flatMap(under).filter(({ path }) => spreadOf(records, path[0]!) === undefined),
     ...BY_ZONE.flatMap(under).filter(
       ({ key, path: [zone = '', namespace = ''] }) =>

@@ -1,6 +1,8 @@
 // The Compose commands in virtual time: builds, rollouts and rollbacks, with Ctrl-C and lost machines.
 
 import assert from 'node:assert/strict';
+import { createFaults } from '../faults.ts';
+import { createOutages } from '../outages.ts';
 import { runOnSite } from './site.ts';
 
 const POD_NAMES = 'get pods -o name';
@@ -57,6 +59,23 @@ describe('a Compose project on simulated machines', () => {
       await skein('deploy');
       await database.expectWriting();
       assert.doesNotMatch(await skein(POD_NAMES), /-(pull|copy)-/);
+    }));
+
+  it('stays deployed when a former home zone returns with an earlier deletion', () =>
+    runOnSite({ aws: 1, office: 1, paris: 1 }, async ({ skein, database, world }) => {
+      await skein('deploy');
+      await skein('protect shop --survive zone');
+      const faults = createFaults(world, createOutages(world));
+      faults.begin('isolate', ['aws', '600']);
+      await world.sleep(15);
+      assert.match(await skein('delete deployment web'), /only zone aws has this write/);
+      await world.sleep(90);
+      await skein('deploy', { zone: 'office' });
+      faults.endAll();
+      await world.sleep(60);
+      assert.match(await skein('zones late'), /a user has written the object there since/);
+      await skein('get deployment web', { zone: 'office' });
+      await database.expectWriting();
     }));
 
   it('fails at its timeout in virtual time, if a service never becomes ready', () =>
