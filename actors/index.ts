@@ -135,6 +135,12 @@ export type { AuthorityRotation } from './resources/pki/rotation-resource.ts';
 export type { JoinToken, NewTokenStatus } from './resources/pki/token-resource.ts';
 export type { CredentialObject } from './resources/users/credential-resources.ts';
 export type {
+  DirectoryPeer,
+  DirectoryZone,
+  ZoneDirectory,
+} from './resources/users/zone-directory.ts';
+export type {
+  CurrentLogin,
   LoginStatus,
   RevocationStatus,
   UserObject,

@@ -15,7 +15,7 @@ const roleText = ({ role, namespace }: Grant): string =>
 
 export const rolesText = (roles: readonly Grant[]): string => roles.map(roleText).join(' and ');
 
-async function createLogin(
+export async function createLogin(
   entry: PeerAccess,
   invitation: string,
   spec: object,

@@ -3,7 +3,12 @@
 import { existsSync, mkdirSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { isSea } from 'node:sea';
-import { LOGIN_USER, isLoginText, sessionFileOf, usualLoginFile } from './login-files.ts';
+import {
+  LOGIN_USER,
+  isLoginText,
+  sessionFileOf,
+  usualLoginFile,
+} from '../client/kubeconfig/login-files.ts';
 import { type OpenedLink, openLink, withPeer } from './sign-in-link.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { kubeconfigText } from '../client/kubeconfig/kubeconfig-text.ts';

@@ -27,7 +27,7 @@ export type Json = Readonly<Record<string, unknown>>;
 export interface Client {
   readonly api: Api;
   /** For paths that are only known at run time. Returns the JSON answer. Throws a CommandFailure: the API's error, or unreachable. */
-  readonly json: <T = Json>(request: Request) => Promise<T>;
+  readonly json: <T = Json>(request: Request, signal?: AbortSignal) => Promise<T>;
   /** Returns the answer as a stream, which ends when `signal` aborts. */
   readonly stream: (request: Request, signal?: AbortSignal) => Promise<IncomingMessage>;
   /** Returns the response whatever its status, for callers that proxy it. Throws only if no peer responds. */
@@ -240,8 +240,8 @@ export function createClient(options: ClientOptions): Client {
   };
 
   return withApi({
-    json: async <T>(request: Request) => {
-      const response = await open(request);
+    json: async <T>(request: Request, signal?: AbortSignal) => {
+      const response = await open(request, signal);
       const text = await readText(clock, response, request.timeoutMs).catch((error: unknown) => {
         throw unreachablePeer(`The response from ${order[0]!.server} was interrupted.`, error);
       });

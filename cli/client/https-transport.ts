@@ -109,10 +109,12 @@ const openSocket = (
   });
 
 export function createHttpsTransport(): ApiTransport {
-  const agents = new Map<PeerAccess, Agent>();
+  const agents = new Map<string, Agent>();
   const agentOf = (peer: PeerAccess): Agent => {
-    const agent = agents.get(peer) ?? new Agent({ keepAlive: true, ...tlsOf(peer) });
-    agents.set(peer, agent);
+    const { server, serverName, authority, certificate, skipVerification, foundIn } = peer;
+    const key = [server, serverName, authority, certificate, skipVerification, foundIn].join('\0');
+    const agent = agents.get(key) ?? new Agent({ keepAlive: true, ...tlsOf(peer) });
+    agents.set(key, agent);
     return agent;
   };
   return {

@@ -1,25 +1,17 @@
 // The session that most commands need to call a peer: the client, the served kinds, and the namespace.
 
-import { peerServers } from './peer-servers.ts';
-import type { IncomingMessage } from 'node:http';
 import type { Arguments } from '../shell/flags.ts';
-import { createClient, type Client, type ClientOptions } from './client.ts';
-import { withCredentials } from './kubeconfig/credential-program.ts';
+import type { Client } from './client.ts';
 import {
   asFailure,
   CommandFailure,
-  EXIT,
   isForbidden,
-  isNotFound,
   refused,
+  unreachablePeer,
 } from '../shell/failure.ts';
-import {
-  choosePeers,
-  folderKubeconfig,
-  loadKubeconfig,
-  precedenceNote,
-  type PeerAccess,
-} from './kubeconfig/kubeconfig.ts';
+import { loadKubeconfig, type PeerAccess } from './kubeconfig/kubeconfig.ts';
+import { withHomeZoneWrites } from './login/home-zone-writes.ts';
+import { enterByLogin, type LoginEntry } from './login/login-entry.ts';
 import { discoverResources, type Resources } from './resources.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import type { ZoneMode } from './zones/command-zones.ts';
@@ -30,14 +22,10 @@ import {
   knownZones,
   serverNameOf,
   silence,
-  zoneOfServerName,
 } from './zones/zone-choice.ts';
-import {
-  firstReachable,
-  spreadWritesOnly,
-  whyUnreachable,
-  zoneContexts,
-} from './zones/zone-failover.ts';
+import { spreadWritesOnly } from './zones/zone-failover.ts';
+import { createClients, type Clients } from './session-clients.ts';
+import { entryOf, peersOfZone, type Entry } from './session-entry.ts';
 
 export interface Session {
   readonly client: Client;
@@ -57,6 +45,10 @@ export interface Session {
   readonly isPartial: () => boolean;
   /** The exit code for zones that were asked for and are missing from a merged response. */
   readonly missingCode: () => number;
+  /** Undefined unless the kubeconfig is a file of `skein login`. */
+  readonly login: () => LoginEntry | undefined;
+  /** After a change of the machines or zones: brings the kubeconfig of a login up to date. Never rejects. */
+  readonly updateLogin: (removedZone?: string) => Promise<void>;
   readonly close: () => void;
 }
 
@@ -70,123 +62,6 @@ export interface ZonePart {
   readonly zone: string;
   /** A failure if the zone cannot be reached. */
   readonly client: Client | CommandFailure;
-}
-
-/** Asks the known peers for the address of the peer with this name. */
-async function locate(
-  peers: readonly PeerAccess[],
-  name: string,
-  options: Pick<ClientOptions, 'note' | 'ports'>,
-) {
-  const client = createClient({ ...options, peers, mayMoveOn: true });
-  try {
-    const { status } = await client.api.peers.get(name);
-    if (status.api !== undefined && status.api !== '') {
-      const listed =
-        status.publicApi === undefined ? [] : await peerServers(client, 'here').catch(() => []);
-      return {
-        ...client.peer(),
-        name,
-        server: listed.find((one) => one.name === name)?.server ?? status.api,
-      };
-    }
-    throw refused(`The peer ${name} publishes no API address. Use --peer HOST:PORT.`);
-  } catch (error) {
-    if (!isNotFound(error)) throw asFailure(error);
-    throw refused(`There is no peer ${JSON.stringify(name)}. \`skein peers\` lists them.`);
-  } finally {
-    client.close();
-  }
-}
-
-/** The clients of one session, and what their responses have said about zones. */
-function createClients(terminal: Terminal) {
-  const opened: Client[] = [];
-  const noted = new Set<string>();
-  const seen = { knowsZones: false, isMerged: false, isPartial: false, code: EXIT.done as number };
-  const note = (message: string): void => {
-    // Each request of a command would repeat the same warning.
-    if (noted.has(message)) return;
-    noted.add(message);
-    terminal.err(`${message}\n`);
-  };
-  const observe = (isAll: boolean, { headers }: IncomingMessage): void => {
-    const zones = headers['skein-zones'];
-    const missing = headers['skein-missing-zones'];
-    seen.isMerged ||= zones?.includes(',') === true;
-    seen.isPartial ||= missing?.includes('=unreachable') === true;
-    if (!isAll) return;
-    // A proxied stream, such as a pod's log, has only the headers of its source.
-    seen.knowsZones ||= zones !== undefined;
-    if (!seen.knowsZones) {
-      throw refused(
-        'This peer runs a release that cannot merge zones: upgrade it, or use --zone NAME.',
-      );
-    }
-    if (missing !== undefined) {
-      seen.code ||= missing.includes('=unreachable') ? EXIT.unreachable : EXIT.refused;
-    }
-  };
-  const open = (peers: readonly PeerAccess[], mayMoveOn = true): Client => {
-    const isAll = peers[0]!.zones === 'all' || peers[0]!.serverName === ALL_ZONES_SERVER_NAME;
-    const onResponse = (response: IncomingMessage): void => observe(isAll, response);
-    opened.push(createClient({ peers, mayMoveOn, note, onResponse, ports: terminal.ports }));
-    return opened.at(-1)!;
-  };
-  return { open, note, seen, close: () => opened.forEach((client) => client.close()) };
-}
-
-type Clients = ReturnType<typeof createClients>;
-
-/** Where a session enters the federation. */
-interface Entry {
-  /** The peers to ask, the best first. */
-  readonly peers: readonly PeerAccess[];
-  /** The kubeconfig's contexts of each zone. */
-  readonly contexts: ReadonlyMap<string, readonly PeerAccess[]>;
-  /** Set if the peers are of another zone than the current context. */
-  readonly failover?: {
-    readonly lost: string;
-    readonly zone: string;
-    readonly why: CommandFailure;
-  };
-}
-
-async function entryOf(
-  args: Pick<Arguments, 'text'>,
-  terminal: Terminal,
-  { open, note }: Clients,
-): Promise<Entry> {
-  const { ports } = terminal;
-  const flag = args.text('kubeconfig');
-  const read = loadKubeconfig(flag, terminal);
-  const foundIn = folderKubeconfig(flag, terminal);
-  const file =
-    foundIn === undefined
-      ? read
-      : { ...read, peers: read.peers.map((peer) => ({ ...peer, foundIn })) };
-  const choice = choosePeers(file, { context: args.text('context'), peer: args.text('peer') });
-  const precedence = precedenceNote(flag, terminal, choice.peers[0]!);
-  if (precedence !== undefined) note(precedence);
-  const known = await withCredentials(choice.peers, terminal);
-  const peers =
-    choice.unknownName === undefined
-      ? known
-      : [await locate(known, choice.unknownName, { note, ports })];
-  const contexts = zoneContexts(file.peers, peers[0]!);
-  const lost = zoneOfServerName(peers[0]!.serverName);
-  if (choice.isExplicit || lost === undefined || contexts.size < 2) return { peers, contexts };
-  const own = open(peers);
-  const why = await whyUnreachable(own);
-  if (why === undefined) return { peers: [...new Set([own.peer(), ...peers])], contexts };
-  const found = await firstReachable(
-    [...contexts].filter(([zone]) => zone !== lost),
-    ports,
-  );
-  if (found === undefined) throw why;
-  note(`Zone ${lost} cannot be reached; asking zone ${found.zone} instead.`);
-  const peer = { ...found.peer, namespace: peers[0]!.namespace };
-  return { peers: [peer], contexts, failover: { lost, zone: found.zone, why } };
 }
 
 /** For each zone, a client or the reason why the zone cannot be reached. */
@@ -230,8 +105,8 @@ export function sessionIn({ parts = [], ...session }: Session, zone: string): Se
 }
 
 /**
- * Finds the kubeconfig and the peer. A peer is contacted only for --zone, for a kubeconfig with several zones, or when
- * --peer names a peer that the kubeconfig lacks.
+ * Finds the kubeconfig and the peer. A peer is contacted only for a login, for --zone, for a kubeconfig with several
+ * zones, or when --peer names a peer that the kubeconfig lacks.
  */
 export async function openSession(
   args: Pick<Arguments, 'text'>,
@@ -242,23 +117,51 @@ export async function openSession(
   try {
     const entry = await entryOf(args, terminal, clients);
     const { peers, failover } = entry;
+    const namespace = args.text('namespace') ?? peers[0]!.namespace;
+    let { login } = entry;
+    const inZone = async (zone: string): Promise<Client> => {
+      const isFree = login !== undefined && args.text('peer') === undefined;
+      const own = isFree ? await peersOfZone(login!, zone) : undefined;
+      if (own === undefined) return clientFor(zone, await partsOf(entry, clients));
+      if (own instanceof CommandFailure)
+        throw unreachablePeer(`Zone ${zone} cannot be reached. ${own.message}`);
+      return clients.open(own);
+    };
+    const withOwnRights = (client: Client): Client =>
+      login === undefined ? client : withHomeZoneWrites(client, inZone);
+    const updateLogin = async (removedZone?: string): Promise<void> => {
+      if (login?.isStored !== true) return;
+      const surroundings = { terminal, open: clients.openPeer, note: clients.note };
+      try {
+        const read = loadKubeconfig(args.text('kubeconfig'), terminal);
+        login = (await enterByLogin(read, { changed: { removedZone } }, surroundings)) ?? login;
+      } catch (error) {
+        clients.note(
+          `Warning: the login has not learned of this change: ${asFailure(error).message}`,
+        );
+      }
+    };
     const scoped = (zones: PeerAccess['zones']): Client => {
       const client = clients.open(peers.map((peer) => ({ ...peer, ...(zones && { zones }) })));
       return failover ? spreadWritesOnly(client, failover.lost, failover.zone) : client;
     };
     const zone = args.text('zone');
     const isMerging = zone === ALL_ZONES && (mode === 'spread' || mode === 'merged');
-    const parts = zone === undefined || isMerging ? undefined : await partsOf(entry, clients);
+    const parts = zone === ALL_ZONES && !isMerging ? await partsOf(entry, clients) : undefined;
     const unnamed = isMerging ? 'all' : mode === 'spread' ? 'spread' : undefined;
-    const client = parts && zone !== ALL_ZONES ? clientFor(zone!, parts) : scoped(unnamed);
+    const client = withOwnRights(
+      zone === undefined || zone === ALL_ZONES ? scoped(unnamed) : await inZone(zone),
+    );
     let discovered: Promise<Resources> | undefined;
     return {
       client,
       resources: () => (discovered ??= discoverResources(client)),
-      namespace: args.text('namespace') ?? peers[0]!.namespace,
-      ...(parts !== undefined && zone === ALL_ZONES && { parts }),
+      namespace,
+      ...(parts !== undefined && { parts }),
       merged: () => scoped('all'),
-      inZone: async (other) => clientFor(other, await partsOf(entry, clients)),
+      inZone,
+      login: () => (login?.isStored === true ? login : undefined),
+      updateLogin,
       isMerged: () => clients.seen.isMerged,
       isPartial: () => clients.seen.isPartial,
       missingCode: () => clients.seen.code,

@@ -19,6 +19,8 @@ import { CONCURRENCY, inspectAll, progressPrinter } from './machine-list.ts';
 import { readArchives, releaseFinder } from './releases.ts';
 import { apiSponsor, sshSponsor, type Sponsor } from './sponsor.ts';
 import { quote, type Connections } from './ssh.ts';
+import { finishFounding, inviteAdministrator, markFounder } from './zone-founding.ts';
+import { readLoginFile } from '../client/login/book-file.ts';
 import { logIn } from '../access/logging-in.ts';
 import type { Terminal } from '../shell/terminal.ts';
 
@@ -51,11 +53,11 @@ interface Target {
   readonly federation?: { readonly zone: string; readonly sponsor: Sponsor };
 }
 
-/** Undefined if this computer knows no cluster, or --kubeconfig names a new file. */
+/** Undefined if this computer knows no cluster, or --kubeconfig names a new file. A failure if its login does not work. */
 async function currentCluster(
   terminal: Terminal,
   { kubeconfig, openCluster }: AdditionOptions,
-): Promise<Session | undefined> {
+): Promise<Session | CommandFailure | undefined> {
   const paths =
     kubeconfig === undefined
       ? kubeconfigPaths(terminal)
@@ -68,13 +70,34 @@ async function currentCluster(
     return opened;
   } catch (error) {
     const { exitCode, message } = asFailure(error);
-    const remedy =
-      'To create another cluster, name a new file for its login with --kubeconfig FILE.';
-    throw new CommandFailure(
+    const isLogin = readLoginFile(path) !== undefined;
+    const failure = new CommandFailure(
       exitCode,
-      `Machines are added to the cluster of ${path}, which cannot be used: ${message}\n${remedy}`,
+      `Machines are added to the cluster of ${path}, which cannot be used: ${message}\n` +
+        (isLogin
+          ? 'To sign in again, name a running member of that cluster among the machines. '
+          : '') +
+        'To create another cluster, name a new file for its login with --kubeconfig FILE.',
     );
+    if (isLogin) return failure;
+    throw failure;
   }
+}
+
+/** Replaces a login that knows no running peer, or has ended. A member of another cluster is refused. */
+async function signInThroughMember(
+  terminal: Terminal,
+  options: AdditionOptions,
+  machines: readonly Inspected[],
+  failure: CommandFailure,
+): Promise<Session> {
+  const member = machines.find(({ peer }) => peer !== undefined);
+  if (member === undefined) throw failure;
+  await logIn(terminal, {
+    link: await inviteAdministrator(member, ownLoginName()),
+    file: options.kubeconfig,
+  });
+  return options.openCluster();
 }
 
 /** A machine of the list that is a member already is preferred, because its root needs no rights in other zones. */
@@ -88,13 +111,13 @@ async function findTarget(
   );
   if (current === undefined) return { sponsor: member && sshSponsor(member.remote) };
   const { status } = await current.client.api.peerStatuses.get('self');
-  if (zone === undefined || zone === status.zone) return { sponsor: apiSponsor(current.client) };
-  const exists = (await knownZones(current.client)).some(({ metadata }) => metadata.name === zone);
-  if (!exists)
-    return {
-      sponsor: undefined,
-      federation: { zone: status.zone, sponsor: apiSponsor(current.client) },
-    };
+  if (zone === undefined) return { sponsor: apiSponsor(current.client) };
+  const zones = (await knownZones(current.client)).map(({ metadata }) => metadata.name);
+  // While the kubeconfig's own zone is lost, only a client of a named zone writes to another one.
+  const sponsor = apiSponsor(zones.length > 1 ? await current.inZone(status.zone) : current.client);
+  if (zone === status.zone) return { sponsor };
+  if (!zones.includes(zone))
+    return { sponsor: undefined, federation: { zone: status.zone, sponsor } };
   return {
     sponsor:
       member === undefined ? apiSponsor(await current.inZone(zone)) : sshSponsor(member.remote),
@@ -127,17 +150,15 @@ async function natFlags(
     : [];
 }
 
+const ownLoginName = (): string => loginNameOf(userInfo().username, hostname());
+
 async function signIn(
   terminal: Terminal,
-  { remote }: Inspected,
+  machine: Inspected,
   file: string | undefined,
 ): Promise<void> {
-  const name = loginNameOf(userInfo().username, hostname());
-  const [link] =
-    /^https:\S+$/m.exec(
-      await remote.run(`${OWN_SKEIN} user invite ${quote(name)} --role admin --ttl 15m`),
-    ) ?? [];
-  await logIn(terminal, { link: link ?? '', file }).catch((error: unknown) => {
+  const link = await inviteAdministrator(machine, ownLoginName());
+  await logIn(terminal, { link, file }).catch((error: unknown) => {
     const { exitCode, message } = asFailure(error);
     throw new CommandFailure(
       exitCode,
@@ -149,9 +170,16 @@ async function signIn(
 export async function addMachines(terminal: Terminal, options: AdditionOptions): Promise<void> {
   const { destinations, connections, zone, acme, archives, installFlags } = options;
   const findRelease = releaseFinder(await readArchives(archives, terminal), terminal);
-  const current = await currentCluster(terminal, options);
-  if (current !== undefined) await assertAdministrator(current.client, 'add machines');
-  const machines = await inspectAll(destinations, connections, terminal);
+  const known = await currentCluster(terminal, options);
+  if (known !== undefined && !(known instanceof CommandFailure))
+    await assertAdministrator(known.client, 'add machines');
+  const machines = await inspectAll(destinations, connections, terminal).catch((error: unknown) => {
+    throw known instanceof CommandFailure ? known : error;
+  });
+  const current =
+    known instanceof CommandFailure
+      ? await signInThroughMember(terminal, options, machines, known)
+      : known;
   const target = await findTarget(current, zone, machines);
   const members = (await target.sponsor?.members()) ?? [];
   if (!installFlags.some((flag) => flag.startsWith('--name')))
@@ -243,12 +271,21 @@ export async function addMachines(terminal: Terminal, options: AdditionOptions):
   const found = async (first: Inspected): Promise<void> => {
     if (federation === undefined)
       return install(first, zone === undefined ? [] : [`--zone=${zone}`]);
+    await markFounder(first, federation.zone);
     await join(first, federation.sponsor, zone);
-    await first.remote.run(`${OWN_SKEIN} zones allow ${quote(federation.zone)} --admin`);
-    const progress = progressPrinter(first, terminal);
-    progress(`the administrators of zone ${federation.zone} also administer ${zone}`);
   };
   const founders = await each(target.sponsor === undefined ? prepared.slice(0, 1) : [], found);
+  const isUnfinished = (machine: Inspected): boolean =>
+    founders.includes(machine)
+      ? federation !== undefined
+      : isMember(machine) && machine.foundedFrom !== undefined;
+  for (const founder of machines.filter(isUnfinished))
+    await finishFounding(founder, {
+      zone: zone ?? founder.peer?.zone ?? '',
+      from: federation?.zone ?? founder.foundedFrom ?? '',
+      session: current,
+      terminal,
+    });
   const sponsor = target.sponsor ?? (founders[0] && sshSponsor(founders[0].remote));
   const others = prepared.filter((machine) => !founders.includes(machine));
   const joined =
@@ -266,6 +303,7 @@ export async function addMachines(terminal: Terminal, options: AdditionOptions):
       options.report(error);
     }
   }
+  await current?.updateLogin();
   if (acme !== undefined)
     await (entry ?? added[0])?.remote.run(
       `${OWN_SKEIN} annotate --overwrite ingressclass skein ${quote(`acme.skein.dev/server=${acme}`)} acme.skein.dev/terms=agreed`,

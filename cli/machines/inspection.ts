@@ -9,6 +9,8 @@ import type { PeerStatusOfAnyRelease } from '../client/api/health-resources.ts';
 
 /** Beside the program, because temporary directories are often mounted with noexec. */
 const UPLOAD = `${PROGRAM}.upload`;
+/** Names the zone beside which this machine is creating one, until the owner has their rights in it. */
+export const FOUNDER_MARK = `${PROGRAM}.founding`;
 /** For the executable, and the packages that it installs. */
 const FREE_KIB_LIMIT = 1 << 20;
 
@@ -28,6 +30,7 @@ const INSPECT = [
   '! getconf GNU_LIBC_VERSION > /dev/null 2>&1 || echo glibc=yes',
   `echo "free=$(df -Pk /usr/local/bin | tail -n 1 | tr -s ' ' | cut -d ' ' -f 4)"`,
   `test ! -f ${PROGRAM} || echo "digest=sha256:$(sha256sum < ${PROGRAM} | cut -c 1-64)"`,
+  `test ! -f ${FOUNDER_MARK} || echo "founding=$(cat ${FOUNDER_MARK})"`,
   `test ! -f ${UNIT_FILE} || { echo service=yes; echo "status=$(${OWN_SKEIN} status -o json 2> /dev/null | tr -d '\\n')"; }`,
 ].join('; ');
 
@@ -38,6 +41,8 @@ export interface Inspected {
   /** Of the installed executable. */
   readonly digest: string | undefined;
   readonly hasService: boolean;
+  /** The content of `FOUNDER_MARK`. */
+  readonly foundedFrom?: string;
   /** Undefined unless a peer runs there and responds. */
   readonly peer: PeerStatusOfAnyRelease['status'] | undefined;
 }
@@ -67,6 +72,7 @@ export function parseInspection(output: string): Omit<Inspected, 'remote'> {
     architecture,
     digest: facts.get('digest'),
     hasService,
+    ...(facts.has('founding') && { foundedFrom: facts.get('founding')! }),
     peer: status.startsWith('{')
       ? (JSON.parse(status) as PeerStatusOfAnyRelease).status
       : undefined,

@@ -71,6 +71,7 @@ async function removeMachine(
   }
   await remote.run('skein uninstall --purge --yes', { onLine: progress });
   terminal.out(`${remote.destination} removed\n`);
+  await session.updateLogin();
 }
 
 export async function removeMachines(

@@ -3,7 +3,8 @@
 //   show the loss --> ask --> recover the vote if needed --> fail over --> remove the zone --> wait for pods and standbys
 
 import type { Forecast, ZoneObject } from '../../actors/index.ts';
-import type { OperationContext } from '../client/session.ts';
+import { prepareLoginsForRemoval } from '../access/zone-logins.ts';
+import type { OperationContext, Session } from '../client/session.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { acceptEmptyText, moveText } from './move-text.ts';
 import { asFailure, isConflict, isNotFound, refused, unlessMissing } from '../shell/failure.ts';
@@ -169,10 +170,12 @@ const stoppedText = (
 
 /** Resolves with whether the workloads of all replicated volumes run afterwards. */
 export async function giveUpZone(
-  context: OperationContext,
+  session: Session,
+  terminal: Terminal,
   options: ZoneLossOptions,
 ): Promise<boolean> {
-  const { client, terminal } = context;
+  const { client } = session;
+  const context = { client, terminal };
   const { zone } = options;
   const zones = await client.api.zones.list();
   const lost = zones.find((other) => nameOf(other) === zone);
@@ -210,8 +213,10 @@ export async function giveUpZone(
   for (const move of started) await followMove(context, move);
   const stopped = await forecast();
   await handOverImages(context, { zone }, true);
+  await prepareLoginsForRemoval(session, terminal, zone);
   if (lost !== undefined) await removeAfterLease(context, zone);
   terminal.out(`${zone} is removed.\n`);
+  await session.updateLogin(zone);
 
   const remaining = zones.filter((other) => !isSilent(other));
   const affected = moves.filter(

@@ -65,13 +65,15 @@ interface FoundLogin {
   readonly login: Login;
 }
 
-function findLogin(view: Records, name: string, hash: string): FoundLogin | undefined {
-  for (const zone of ['', ...otherZones(view)]) {
+/** One certificate may be signed in to several zones. This zone's login comes first, and then the oldest. */
+function findLogins(view: Records, name: string, hash: string): readonly FoundLogin[] {
+  const foundIn = (zone: string): readonly FoundLogin[] => {
     const record = userIn(view, name, zone);
     const login = record?.logins.find((one) => one.hash === hash);
-    if (record !== undefined && login !== undefined) return { zone, record, login };
-  }
-  return undefined;
+    return record === undefined || login === undefined ? [] : [{ zone, record, login }];
+  };
+  const mirrored = otherZones(view).flatMap(foundIn);
+  return [...foundIn(''), ...mirrored.sort((a, b) => a.login.createdAtMs - b.login.createdAtMs)];
 }
 
 function userOfLogin(name: string, { zone, record, login }: FoundLogin): User {
@@ -143,10 +145,11 @@ export function createCredentialChecks(ports: CredentialDependencies): Credentia
   return {
     ofLogin: async (name, hash, type) => {
       // The login may be so new that this peer has not applied it yet.
-      if (findLogin(store.view, name, hash) === undefined) await store.barrier(CATCH_UP_TIMEOUT_MS);
-      const found = findLogin(store.view, name, hash);
-      if (found?.login.type !== type) throw unauthorized(unknownLogin(name, type));
+      if (findLogins(store.view, name, hash).length === 0) await store.barrier(CATCH_UP_TIMEOUT_MS);
+      const all = findLogins(store.view, name, hash);
       const nowMs = clock.wallMs();
+      const found = all.find(({ login }) => login.expiresAtMs > nowMs) ?? all[0];
+      if (found?.login.type !== type) throw unauthorized(unknownLogin(name, type));
       if (found.login.expiresAtMs <= nowMs) throw unauthorized(expiredLogin(name, found.login));
       if (isRenewalDue(found.login, nowMs)) renew(name, found);
       return userOfLogin(name, found);

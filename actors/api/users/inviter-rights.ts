@@ -11,6 +11,7 @@ import { BY_ADMINISTRATOR, rolesOf } from '../../objects/users/user-roles.ts';
 import { isMaster, type Authorization } from '../authorization/authorizer.ts';
 import { escalationOf } from '../authorization/escalation.ts';
 import type { User } from '../request/api-request.ts';
+import { remoteAdministratorsOf } from './invited-roles.ts';
 
 export const scopeText = (namespace: string): string =>
   namespace === '' ? 'the whole cluster' : `namespace ${namespace}`;
@@ -32,9 +33,11 @@ export function mayManage(
   return authorize(user, { type: 'resource', ...asked }).allowed;
 }
 
-/** Only users who have rights in other zones pass them on. */
-export const mayFederate = (user: User): boolean =>
-  isMaster(user) || user.groups.includes(FEDERATED_GROUP);
+/** Only users who have this zone's rights in other zones pass them on, and other zones' administrators who run this one. */
+export const mayFederate = ({ mayAll }: Authorization, user: User): boolean =>
+  isMaster(user) ||
+  user.groups.includes(FEDERATED_GROUP) ||
+  (remoteAdministratorsOf(user) !== undefined && mayAll(user));
 
 function mayBind(
   authorization: Authorization,

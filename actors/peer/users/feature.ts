@@ -1,7 +1,7 @@
 // The users feature: invitations and logins, OIDC, and the revocation of tokens and certificates.
 
 import { X509Certificate } from 'node:crypto';
-import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { ApiOptions } from '../../api/options.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
@@ -21,8 +21,6 @@ import { serverNameOf } from '../../objects/federation/server-names.ts';
 import { ACCOUNT_ISSUER } from '../../objects/pki/account-claims.ts';
 import { dashboardUrl, publishedHost } from '../../objects/users/published-host.ts';
 import { hashOf } from '../../objects/users/records.ts';
-import { clusterRecord } from '../../zone/pki/records.ts';
-import { trustedApis } from '../../zone/pki/rotation/rotation.ts';
 import { serveUsers } from '../../zone/users/user-mirror.ts';
 import { keepUsers } from '../../zone/users/user-upkeep.ts';
 import type { Feature, RunningPeer } from '../feature.ts';
@@ -30,17 +28,13 @@ import { zoneSettings, type SettingsObject } from '../../resources/zone-settings
 import { clientCertificates } from '../../resources/users/credential-resources.ts';
 import { userRules } from './record-rules.ts';
 import { invitations } from '../../resources/users/invitation-resource.ts';
+import { authorityIn, zoneDirectory } from '../../resources/users/zone-directory.ts';
 import { logins, users, type UserDependencies } from '../../resources/users/user-resources.ts';
 
 /** The most peers that a new kubeconfig names. */
 const CONTEXTS_LIMIT = 8;
 /** 128 bits, in hex. */
 const PIN_LENGTH = 32;
-
-function authorityIn(view: Pick<StoreView, 'get'>): string {
-  const cluster = clusterRecord.read(view);
-  return cluster === undefined ? '' : trustedApis(cluster);
-}
 
 /** Users are outside the cluster, so they get public addresses. */
 const clientApi = ({ options, parts: { mesh } }: RunningPeer): string =>
@@ -139,6 +133,14 @@ export const usersFeature: Feature = {
       authorization: peer.authorization,
       link: (fields) => linkTo(peer, fields),
       endpoints: () => endpointsOf(peer),
+      directory: () =>
+        zoneDirectory({
+          records: store.view,
+          status: store.status(),
+          members: peer.parts.mesh.members(),
+          zones: federation.zones(),
+          own: { peer: peer.options.name, zone: peer.options.zone },
+        }),
     };
     const stops = [serveUsers(ports), keepUsers(ports, peer.parts.system.spawn)];
     return {

@@ -77,7 +77,7 @@ const userRule = ({ authorization }: GuardContext): RecordRule => ({
     const isAddition = !!old && !!next && isRoleAddition(authorization, user, old, next);
     if (old !== undefined && !isAddition && !mayRemove(authorization, user, old))
       return `${user.name} may not manage the user ${name}`;
-    if (next?.isFederated === true && !mayFederate(user))
+    if (next?.isFederated === true && !mayFederate(authorization, user))
       return `${user.name} may not grant rights in other zones`;
     if (next === undefined || isAddition) return undefined;
     return whyNotInvite(authorization, view, user, { name, grants: rolesOf(next) });

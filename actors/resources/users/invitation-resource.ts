@@ -116,7 +116,7 @@ function planInvitation(
       `the name ${name} is taken: choose another, or give that user a further role with --add`,
     );
   const link = linkBy(ports, inviter);
-  if (role === undefined && (!present!.isFederated || mayFederate(inviter)))
+  if (role === undefined && (!present!.isFederated || mayFederate(authorization, inviter)))
     return ok({ record: present!, link });
   if (grants.length > 1)
     return forbidden(`${name} has rights in other zones, which ${inviter.name} may not grant`);
@@ -126,7 +126,7 @@ function planInvitation(
     return forbidden(`the zone has ${USERS_LIMIT} users: remove some, or use OIDC`);
   const record: UserRecord = {
     ...granted.value,
-    isFederated: mayFederate(inviter),
+    isFederated: mayFederate(authorization, inviter),
     invitedBy: inviter.name,
     createdAtMs: clock.wallMs(),
     logins: [],
@@ -149,7 +149,7 @@ function planAddition(
     return invalid(
       'peers of an earlier release know one role per user: finish the upgrade first, with `skein upgrade finish`',
     );
-  if (present.isFederated && !mayFederate(inviter))
+  if (present.isFederated && !mayFederate(authorization, inviter))
     return forbidden(
       `the roles of ${name} hold in other zones, where ${inviter.name} may not grant rights`,
     );

@@ -30,6 +30,7 @@ import { announceUsers } from '../../zone/users/user-mirror.ts';
 import type { UpkeepDependencies } from '../../zone/users/user-upkeep.ts';
 import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 import { parseSpec } from '../zone-settings.ts';
+import type { ZoneDirectory } from './zone-directory.ts';
 
 export interface UserDependencies extends UpkeepDependencies {
   readonly authorization: Authorization;
@@ -40,6 +41,15 @@ export interface UserDependencies extends UpkeepDependencies {
   readonly link: (fields: Readonly<Record<string, string>>) => string;
   /** What a kubeconfig needs to know about the peers and zones. */
   readonly endpoints: () => Pick<LoginStatus, 'peers' | 'zones'>;
+  readonly directory: () => ZoneDirectory;
+}
+
+/** The status of the login `current`. */
+export interface CurrentLogin extends ZoneDirectory {
+  /** The invited user's name; absent for other credentials. */
+  readonly user?: string | undefined;
+  /** The zone that has authenticated the user, if that is not this one. */
+  readonly userZone?: string | undefined;
 }
 
 export interface LoginStatus extends Grant {
@@ -64,6 +74,8 @@ export interface RevocationStatus {
   readonly pendingZones?: readonly string[];
   /** After a role was taken away: whether the user has others. */
   readonly hasRoles?: boolean;
+  /** The other zones in which one of the removed user's logins is also signed in. */
+  readonly sharedZones?: readonly string[];
 }
 
 type Reply = Promise<Result<ExtraReply>>;
@@ -142,16 +154,30 @@ async function signOut(ports: UserDependencies, { user, name }: ExtraRequest): R
   return reply({ kind: 'Login', apiVersion, metadata: { name: login.id }, status });
 }
 
+async function describeLogin(ports: UserDependencies, { user, name }: ExtraRequest): Reply {
+  if (name !== 'current') return refuse('not-found', 'the name of a login is `current`');
+  const status: CurrentLogin = {
+    ...ports.directory(),
+    user: loginOf(user)?.name,
+    userZone: zoneOfUser(user) || undefined,
+  };
+  return reply({ kind: 'Login', apiVersion, metadata: { name }, status });
+}
+
 export const logins = (ports: UserDependencies): ExtraResource => ({
   plural: 'logins',
   singular: 'login',
   kind: 'Login',
   description:
     'A create, with an invitation as its bearer token, exchanges that invitation for `status.token`, or makes ' +
-    'the self-signed `spec.certificate` valid instead. A dry run keeps the invitation. Deleting the login `current` signs out.',
+    'the self-signed `spec.certificate` valid instead. A dry run keeps the invitation. The login `current` has the addresses ' +
+    'of the peers and zones, and deleting it signs out.',
   spec: loginSpec,
-  verbs: ['create', 'delete'],
-  handler: (request) => (request.verb === 'create' ? signIn : signOut)(ports, request),
+  verbs: ['create', 'get', 'delete'],
+  handler: (request) => {
+    if (request.verb === 'get') return describeLogin(ports, request);
+    return (request.verb === 'create' ? signIn : signOut)(ports, request);
+  },
 });
 
 interface ListedUser {
@@ -235,11 +261,16 @@ async function removeUser(
         : `${name} was invited in zone ${zone}: remove them with --zone ${zone}`;
     return failed(new SkeinError('not-found', why));
   };
+  const hashes = userIn(store.view, name)?.logins.map(({ hash }) => hash) ?? [];
+  const sharedZones = otherZones(store.view).filter((zone) =>
+    userIn(store.view, name, zone)?.logins.some(({ hash }) => hashes.includes(hash)),
+  );
   const written = await changeRecord<UserRecord>(store, userRecords.at(name), change, behalf);
   if (!written.ok) return written;
   const hasRoles = written.value !== undefined;
   const status: RevocationStatus = {
     ...(namespace !== undefined && { hasRoles }),
+    ...(!hasRoles && sharedZones.length > 0 && { sharedZones }),
     pendingZones: await announceUsers(ports),
   };
   return reply({ kind: 'User', apiVersion, metadata: { name }, status });

@@ -6,12 +6,15 @@ import { createClient } from '../../client/client.ts';
 import {
   choosePeers,
   readKubeconfig,
+  type Kubeconfig,
   type PeerAccess,
 } from '../../client/kubeconfig/kubeconfig.ts';
+import { ALL_ZONES_SERVER_NAME, zoneOfServerName } from '../../client/zones/zone-choice.ts';
+import { zoneContexts } from '../../client/zones/zone-failover.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { asFailure, CommandFailure, refused } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
-import { isLoginText, sessionFileOf, usualLoginFile } from '../login-files.ts';
+import { isLoginText, sessionFileOf, usualLoginFile } from '../../client/kubeconfig/login-files.ts';
 import { revoke } from '../revocation.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
@@ -28,7 +31,23 @@ function findLoginFile({ args, terminal }: Invocation): string {
   throw refused(`There is no login of \`skein login\` in ${paths.join(' or ')}.`);
 }
 
-async function endLogin(peers: readonly PeerAccess[], terminal: Terminal): Promise<void> {
+/** The peers of each zone: a login may be signed in to several. */
+function peersByZone(
+  file: Kubeconfig,
+  peer: string | undefined,
+): readonly (readonly PeerAccess[])[] {
+  const { peers } = choosePeers(file, { peer });
+  const own = zoneOfServerName(peers[0]!.serverName);
+  const others = [...zoneContexts(file.peers, peers[0]!)].filter(([zone]) => zone !== own);
+  const isOfAll = peers[0]!.serverName === ALL_ZONES_SERVER_NAME;
+  return [...(isOfAll ? [] : [peers]), ...others.map(([, accesses]) => accesses)];
+}
+
+async function endLogin(
+  peers: readonly PeerAccess[],
+  terminal: Terminal,
+  isOneOfSeveral: boolean,
+): Promise<void> {
   const client = createClient({
     peers,
     mayMoveOn: true,
@@ -38,8 +57,10 @@ async function endLogin(peers: readonly PeerAccess[], terminal: Terminal): Promi
   try {
     await revoke({ client, terminal }, 'logins', 'current');
   } catch (error) {
-    // The login has ended already.
-    if (asFailure(error).status?.code !== 401) throw error;
+    // The login has ended already, or belongs to another zone.
+    const { status, message } = asFailure(error);
+    if (status?.code !== 401 && !(isOneOfSeveral && message.includes('belongs to zone')))
+      throw error;
   } finally {
     client.close();
   }
@@ -60,12 +81,16 @@ export const logoutCommand: Command = {
     const { args, terminal } = invocation;
     expectNoArguments(args);
     const path = findLoginFile(invocation);
-    const { peers } = choosePeers(readKubeconfig(path), { peer: args.text('peer') });
-    if (peers[0]!.program !== undefined) {
+    const zones = peersByZone(readKubeconfig(path), args.text('peer'));
+    if (zones[0]![0]!.program !== undefined) {
       terminal.err('Your session at the OIDC provider continues until you sign out there.\n');
     } else {
-      await endLogin(peers, terminal).catch((error: unknown) => {
-        const { exitCode, message } = asFailure(error);
+      const ended = await Promise.allSettled(
+        zones.map((peers) => endLogin(peers, terminal, zones.length > 1)),
+      );
+      for (const outcome of ended) {
+        if (outcome.status === 'fulfilled') continue;
+        const { exitCode, message } = asFailure(outcome.reason);
         if (args.isSet('force') !== true) {
           throw new CommandFailure(
             exitCode,
@@ -75,7 +100,7 @@ export const logoutCommand: Command = {
         terminal.err(
           `Warning: the login has not ended, so a copy of its file still works: ${message}\n`,
         );
-      });
+      }
     }
     for (const file of [sessionFileOf(path), path]) rmSync(file, { force: true });
     terminal.out(`Signed out, and deleted ${path}.\n`);

@@ -1,7 +1,7 @@
 // `skein user invite`, `skein user list`, `skein user remove`: gives people access, and takes it away.
 
 import { eachOf, lifetimeFlag, type Command } from '../../shell/command.ts';
-import { wrongUsage } from '../../shell/failure.ts';
+import { refused, wrongUsage } from '../../shell/failure.ts';
 import type { Arguments } from '../../shell/flags.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { rolesText } from '../invited-login.ts';
@@ -155,13 +155,25 @@ export const userRemoveCommand: Command = {
     const namespace = args.text('namespace');
     // An empty variable in a script must not remove the user everywhere.
     if (namespace === '') throw wrongUsage('--namespace needs a name.');
-    const { client } = await invocation.session();
+    const { client, inZone } = await invocation.session();
     await eachOf(invocation, args.positionals, async (name) => {
       const target = namespace === undefined ? name : `${name}:${namespace}`;
-      const { hasRoles } = await revoke({ client, terminal }, 'users', target);
+      const { hasRoles, sharedZones = [] } = await revoke({ client, terminal }, 'users', target);
       terminal.out(
         `user ${name} removed${hasRoles === true ? ` from namespace ${namespace}` : ''}\n`,
       );
+      const removeIn = async (zone: string): Promise<void> => {
+        await revoke({ client: await inZone(zone), terminal }, 'users', name);
+        terminal.out(`user ${name} removed in zone ${zone}\n`);
+      };
+      const outcomes = await Promise.allSettled(sharedZones.map(removeIn));
+      const remaining = sharedZones.filter(
+        (_zone, index) => outcomes[index]!.status === 'rejected',
+      );
+      if (remaining.length > 0)
+        throw refused(
+          `A login of ${name} is also signed in to ${remaining.join(' and ')}, and still works. An administrator there can end it: skein user remove ${name} --zone ${remaining[0]}`,
+        );
     });
   },
 };

@@ -5,6 +5,7 @@ import type {
   AuthenticationSettings,
   AuthorityRotation,
   CredentialObject,
+  CurrentLogin,
   Invitation,
   JoinToken,
   LoginStatus,
@@ -23,6 +24,7 @@ export const accessResources = (send: SendJson) => ({
     'Login',
     'logins',
   ),
+  currentLogin: skeinCollection<{ readonly status: CurrentLogin }>(send, 'Login', 'logins'),
   joinTokens: skeinCollection<JoinToken, { readonly spec: object }>(
     send,
     'JoinToken',

@@ -10,6 +10,15 @@ const data = (key: string, text: string | undefined): Record<string, string> =>
 /** A kubeconfig context. Without its own certificate authority, it uses the authority of the queried peer. */
 type KubeconfigContext = Pick<PeerAccess, 'name' | 'server' | 'authority' | 'serverName'>;
 
+export const clusterFields = (
+  { server, authority, serverName }: KubeconfigContext,
+  defaultAuthority?: string,
+): Record<string, string> => ({
+  server,
+  ...data('certificate-authority', authority ?? defaultAuthority),
+  ...(serverName === undefined ? {} : { 'tls-server-name': serverName }),
+});
+
 const execOf = ({ apiVersion, command, args, installHint }: CredentialProgram): object => ({
   apiVersion,
   command,
@@ -28,12 +37,10 @@ export function kubeconfigText(
     apiVersion: 'v1',
     kind: 'Config',
     'current-context': own.name,
-    clusters: contexts.map(({ name, server, authority, serverName }) => ({
-      name,
+    clusters: contexts.map((context) => ({
+      name: context.name,
       cluster: {
-        server,
-        ...data('certificate-authority', authority ?? own.authority),
-        ...(serverName === undefined ? {} : { 'tls-server-name': serverName }),
+        ...clusterFields(context, own.authority),
         ...(own.skipVerification ? { 'insecure-skip-tls-verify': true } : {}),
       },
     })),

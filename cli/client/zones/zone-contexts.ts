@@ -56,6 +56,27 @@ function nameOfAll(zones: readonly string[]): string {
   return name;
 }
 
+/** Adds the context of all zones, and the routes through other zones, to the contexts of each zone. */
+export function withSharedContexts<
+  Context extends Pick<PeerAccess, 'name' | 'server' | 'authority'>,
+>(each: readonly Context[], current: Context): readonly Context[] {
+  const all = {
+    ...current,
+    name: nameOfAll(each.map(({ name }) => name)),
+    serverName: ALL_ZONES_SERVER_NAME,
+    authority: each.flatMap(({ authority }) => authority?.trim() ?? []).join('\n'),
+  };
+  const via = (context: Context, first: Context): Context => ({
+    ...context,
+    name: `${context.name}@${first.name}`,
+    server: first.server,
+  });
+  const spares = each
+    .filter((other) => other.server !== current.server)
+    .flatMap((other) => [via(all, other), via(current, other), via(other, current)]);
+  return [...each, all, ...spares];
+}
+
 export interface FederationContexts {
   readonly current: PeerAccess;
   readonly contexts: readonly PeerAccess[];
@@ -90,19 +111,5 @@ export async function federationContexts(
   };
   const each = await Promise.all(zones.map(contextOf));
   const current = each[zones.findIndex((zone) => accessTo(zone, asked) === undefined)] ?? each[0]!;
-  const all = {
-    ...current,
-    name: nameOfAll(each.map(({ name }) => name)),
-    serverName: ALL_ZONES_SERVER_NAME,
-    authority: each.flatMap(({ authority }) => authority?.trim() ?? []).join('\n'),
-  };
-  const via = (context: PeerAccess, first: PeerAccess): PeerAccess => ({
-    ...context,
-    name: `${context.name}@${first.name}`,
-    server: first.server,
-  });
-  const spares = each
-    .filter((other) => other.server !== current.server)
-    .flatMap((other) => [via(all, other), via(current, other), via(other, current)]);
-  return { current, contexts: [...each, all, ...spares] };
+  return { current, contexts: withSharedContexts(each, current) };
 }

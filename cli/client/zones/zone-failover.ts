@@ -57,14 +57,24 @@ export async function firstReachable(
   return undefined;
 }
 
-/** A client that writes only to spread namespaces. Any other write was meant for an object of the lost zone. */
+/** The resources that mean the same in every zone. */
+const FEDERATION_WIDE = /^\/apis\/skein\.dev\/v1\/(zonechanges|moves|evacuations|imagehandovers)\b/;
+
+/** The namespace that a request's path is in, or names. */
+export function namespaceIn(path: string): string | undefined {
+  const [, namespace] = /^\/apis?\/(?:[^/]+\/){1,2}namespaces\/([^/?]+)/.exec(path) ?? [];
+  return namespace && decodeURIComponent(namespace);
+}
+
+/** A client that writes only to spread namespaces and to the federation. Any other write was meant for an object of the lost zone. */
 export function spreadWritesOnly(client: Client, lost: string, zone: string): Client {
   const check = async ({ method = 'GET', path }: Request): Promise<void> => {
     if (method === 'GET' || /^\/apis\/auth(entication|orization)\.k8s\.io\//.test(path)) return;
-    const [, namespace] = /^\/apis?\/(?:[^/]+\/){1,2}namespaces\/([^/?]+)/.exec(path) ?? [];
+    if (FEDERATION_WIDE.test(path)) return;
+    const namespace = namespaceIn(path);
     try {
       if (namespace !== undefined)
-        return void (await client.api.placements(decodeURIComponent(namespace)).get('placement'));
+        return void (await client.api.placements(namespace).get('placement'));
     } catch (error) {
       if (!isUnavailable(error)) throw error;
     }
@@ -75,7 +85,8 @@ export function spreadWritesOnly(client: Client, lost: string, zone: string): Cl
   };
   return withApi({
     ...client,
-    json: async <T>(request: Request) => check(request).then(() => client.json<T>(request)),
+    json: async <T>(request: Request, signal?: AbortSignal) =>
+      check(request).then(() => client.json<T>(request, signal)),
     stream: async (request, signal) => check(request).then(() => client.stream(request, signal)),
     answer: async (request, signal) => check(request).then(() => client.answer(request, signal)),
   });

@@ -18,7 +18,7 @@ export const leaveCommand: Command = {
   examples: ['skein leave --peer peer-3'],
   run: async ({ args, terminal, session }) => {
     expectNoArguments(args, 'Specify the peer with --peer: `skein leave --peer NAME`.');
-    const { client } = await session();
+    const { client, updateLogin } = await session();
     const name = await leaveCluster(
       { client, terminal },
       {
@@ -27,5 +27,6 @@ export const leaveCommand: Command = {
       },
     );
     terminal.out(`${name} left\n`);
+    await updateLogin();
   },
 };

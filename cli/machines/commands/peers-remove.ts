@@ -44,7 +44,7 @@ export const peersRemoveCommand: Command = {
   run: async (invocation) => {
     const { args, terminal, session } = invocation;
     const name = onlyArgument(args, 'Specify one peer: `skein peers` lists them.');
-    const { client } = await session();
+    const { client, updateLogin } = await session();
     await handOverImages({ client, terminal }, { node: name }, args.isSet('leave-data') === true);
     await client.api.peers.delete(name);
     terminal.out(`${name} removed\n`);
@@ -52,6 +52,7 @@ export const peersRemoveCommand: Command = {
       'The peer is no longer a member, and its pods are rescheduled. It can rejoin only with a new token.\n',
     );
     terminal.err(await lostClaimsText(client, name));
+    await updateLogin();
     return EXIT.done;
   },
 };

@@ -19,8 +19,7 @@ export const zonesRemoveCommand: Command = {
   run: async (invocation) => {
     const { args, terminal } = invocation;
     const zone = onlyArgument(args, 'Specify one zone: `skein zones` lists them.');
-    const { client } = await invocation.session();
-    await removeZone({ client, terminal }, zone, args.isSet('leave-data') === true);
+    await removeZone(await invocation.session(), terminal, zone, args.isSet('leave-data') === true);
     return EXIT.done;
   },
 };

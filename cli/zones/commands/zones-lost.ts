@@ -15,11 +15,10 @@ export const zonesLostCommand: Command = {
   examples: ['skein zones lost paris'],
   run: async ({ args, terminal, session }) => {
     const zone = onlyArgument(args, 'Specify one zone: `skein zones` lists them.');
-    const { client } = await session();
-    const isServed = await giveUpZone(
-      { client, terminal },
-      { zone, isConfirmed: args.isSet('yes') === true },
-    );
+    const isServed = await giveUpZone(await session(), terminal, {
+      zone,
+      isConfirmed: args.isSet('yes') === true,
+    });
     return isServed ? EXIT.done : EXIT.refused;
   },
 };

@@ -236,7 +236,7 @@ export const DEFAULT_ROLES: readonly ClusterRole[] = [
   // These resources show and change only the users whose role bindings the requester could manage.
   role('skein:user-management', [
     rule(['create'], 'skein.dev', 'invitations'),
-    rule(['create', 'delete'], 'skein.dev', 'logins'),
+    rule(['create', 'get', 'delete'], 'skein.dev', 'logins'),
     rule(['list', 'delete'], 'skein.dev', 'users'),
   ]),
   // Search results contain only logs that other rules let the user read.

@@ -1,7 +1,7 @@
 // SSH to simulated machines. It knows the scripts that inspect, install and remove a machine, and runs their `skein`
 // commands.
 
-import { OWN_SKEIN } from '../../../../cli/machines/inspection.ts';
+import { FOUNDER_MARK, OWN_SKEIN } from '../../../../cli/machines/inspection.ts';
 import type { Connections, Remote } from '../../../../cli/machines/ssh.ts';
 import { refused, unreachablePeer } from '../../../../cli/shell/failure.ts';
 import type { Laptop } from '../laptop.ts';
@@ -34,6 +34,7 @@ export function createSimulatedSsh(
   { machines, root, install }: SshOptions,
 ): SimulatedSsh {
   const purged = new Set<Machine>();
+  const founderMarks = new Map<Machine, string>();
   const named = (name: string | undefined): Machine | undefined =>
     world.machines.find(({ member }) => member.name === name);
   /** The machine whose address is in the script. */
@@ -50,6 +51,7 @@ export function createSimulatedSsh(
     const facts = [...SYSTEM_FACTS, `hostname=${machine.member.name}`];
     if (purged.has(machine) || !hasService(machine.member)) return facts.join('\n');
     const status = await runSkein(machine, 'status -o json').catch(() => '');
+    if (founderMarks.has(machine)) facts.push(`founding=${founderMarks.get(machine)}`);
     return [...facts, 'service=yes', `status=${status.replaceAll('\n', '')}`].join('\n');
   }
 
@@ -73,6 +75,12 @@ export function createSimulatedSsh(
       if (script.includes('ExecMainStatus'))
         return machine.member.standing === 'gone' ? 'left' : '';
       if (script.includes('/dev/tcp/')) return addressedIn(script)?.member.life ? 'open' : '';
+      if (script.endsWith(FOUNDER_MARK)) {
+        const [, zone] = /^echo '?([\w-]+)/.exec(script) ?? [];
+        if (zone === undefined) founderMarks.delete(machine);
+        else founderMarks.set(machine, zone);
+        return '';
+      }
       // These send the executable, delete that copy, and install packages.
       if (script.startsWith('rm -f ') || script.includes(' install --prepare')) return '';
       if (script === 'skein uninstall --purge --yes') purge(machine);

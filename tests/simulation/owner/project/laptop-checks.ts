@@ -1,7 +1,7 @@
 // Checks of what the laptop can do and is told: it reaches every zone that works, and `doctor` sees what is down.
 
 import { existsSync } from 'node:fs';
-import { usualLoginFile } from '../../../../cli/access/login-files.ts';
+import { usualLoginFile } from '../../../../cli/client/kubeconfig/login-files.ts';
 import { ZONES } from '../sequence.ts';
 import {
   databaseZone,

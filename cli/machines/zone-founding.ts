@@ -1,0 +1,48 @@
+// Gives the owner their rights in a zone that `machines add` has created beside another one.
+//
+// A mark on the first machine says that this is still to do. Without it, a second run could not tell such a zone from
+// one that was federated by hand, whose administrators have chosen who has rights there.
+
+import { certifiedUser, signInAgain } from '../access/zone-logins.ts';
+import type { Session } from '../client/session.ts';
+import type { Terminal } from '../shell/terminal.ts';
+import { FOUNDER_MARK, OWN_SKEIN, type Inspected } from './inspection.ts';
+import { progressPrinter } from './machine-list.ts';
+import { quote } from './ssh.ts';
+
+export interface Founding {
+  readonly zone: string;
+  /** The zone with which it was federated. */
+  readonly from: string;
+  readonly session: Session | undefined;
+  readonly terminal: Terminal;
+}
+
+export const markFounder = ({ remote }: Inspected, from: string): Promise<unknown> =>
+  remote.run(`echo ${quote(from)} > ${FOUNDER_MARK}`);
+
+/** Resolves with a link of the machine's zone. */
+export async function inviteAdministrator({ remote }: Inspected, name: string): Promise<string> {
+  const output = await remote.run(`${OWN_SKEIN} user invite ${quote(name)} --role admin --ttl 15m`);
+  return /^https:\S+$/m.exec(output)?.[0] ?? '';
+}
+
+export async function finishFounding(
+  founder: Inspected,
+  { zone, from, session, terminal }: Founding,
+): Promise<void> {
+  const progress = progressPrinter(founder, terminal);
+  await founder.remote.run(`${OWN_SKEIN} zones allow ${quote(from)} --admin`);
+  progress(`the administrators of zone ${from} also administer ${zone}`);
+  await session?.updateLogin();
+  const user = certifiedUser(session?.login());
+  if (session !== undefined && user !== undefined) {
+    await signInAgain(
+      await session.inZone(zone),
+      await inviteAdministrator(founder, user),
+      terminal,
+    );
+    progress(`this computer is signed in to zone ${zone} too`);
+  }
+  await founder.remote.run(`rm -f ${FOUNDER_MARK}`);
+}
