@@ -100,6 +100,26 @@ function remove(
   };
 }
 
+/** Reasons of a waiting container that no wait for capacity or for another pod explains. */
+const START_ERRORS = /^(ErrImage\w+|ImagePullBackOff|InvalidImageName|CreateContainerConfigError)$/;
+
+/** Whether no container of the Job has ever run, and none can. The next run replaces such a Job without harm. */
+function cannotStart(view: ObjectView, { metadata, status }: Stored<'Job'>): boolean {
+  const pods = view.listOwnedBy('Pod', metadata.uid);
+  const isStuck = ({ status: own }: Stored<'Pod'>): boolean => {
+    const containers = [...(own?.initContainerStatuses ?? []), ...(own?.containerStatuses ?? [])];
+    return (
+      containers.every(
+        ({ state, lastState, restartCount }) =>
+          state?.waiting !== undefined && lastState?.terminated === undefined && restartCount === 0,
+      ) && containers.some(({ state }) => START_ERRORS.test(state?.waiting?.reason ?? ''))
+    );
+  };
+  return (
+    pods.length > 0 && (status?.succeeded ?? 0) + (status?.failed ?? 0) === 0 && pods.every(isStuck)
+  );
+}
+
 /** Creates the Job that was due at `dueMs`, unless something forbids it. */
 function run(
   view: ObjectView,
@@ -116,7 +136,13 @@ function run(
     const message = `Missed scheduled time to start a job: ${when}`;
     return { ...nothing, notes: [note(cronJob, 'Warning', 'MissSchedule', message)] };
   }
-  if (concurrencyPolicy === 'Forbid' && active.length > 0) {
+  const unstartable = runs.filter(
+    (one) => endOf(one) === undefined && !isEnding(one) && cannotStart(view, one),
+  );
+  const running = active.filter(
+    ({ uid }) => !unstartable.some(({ metadata }) => metadata.uid === uid),
+  );
+  if (concurrencyPolicy === 'Forbid' && running.length > 0) {
     const message =
       'Not starting job because prior execution is running and concurrency policy is Forbid';
     return { ...nothing, notes: [note(cronJob, 'Normal', 'JobAlreadyActive', message)] };
@@ -127,8 +153,8 @@ function run(
     return { ...nothing, doneMs: dueMs };
   }
   const uids = new Set(active.map(({ uid }) => uid));
-  const isReplaced = ({ metadata }: Stored<'Job'>): boolean =>
-    concurrencyPolicy === 'Replace' && uids.has(metadata.uid);
+  const isReplaced = (one: Stored<'Job'>): boolean =>
+    unstartable.includes(one) || (concurrencyPolicy === 'Replace' && uids.has(one.metadata.uid));
   const replaced = remove(cronJob, runs.filter(isReplaced));
   const created = createRun(view, cronJob, dueMs, moment);
   if (typeof created === 'string') {
@@ -140,7 +166,7 @@ function run(
   return {
     writes: [...replaced.writes, ...created.writes],
     notes: [...replaced.notes, started],
-    active: [...(concurrencyPolicy === 'Replace' ? [] : active), referenceTo(created.job)],
+    active: [...(concurrencyPolicy === 'Replace' ? [] : running), referenceTo(created.job)],
     doneMs: dueMs,
   };
 }

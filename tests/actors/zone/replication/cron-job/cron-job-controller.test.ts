@@ -150,6 +150,24 @@ describe('replication/cron-job/cron-job-controller', () => {
     }
   });
 
+  it('replaces a run that cannot start, unless one of its containers has run', async () => {
+    for (const [reason, restartCount, jobs] of [
+      ['ImagePullBackOff', 0, [run(20)]],
+      ['ImagePullBackOff', 1, [run(10)]],
+      ['ContainerCreating', 0, [run(10)]],
+    ] as const) {
+      const world = await createWorld({ concurrencyPolicy: 'Forbid' });
+      await world.at(10);
+      const ownerReferences = [controllerReference('Job', world.jobs()[0]!)];
+      const metadata = { name: 'pod', namespace: 'default', uid: 'pod', ownerReferences };
+      const container = { name: 'main', image: 'x', imageID: '', ready: false, restartCount };
+      const status = { containerStatuses: [{ ...container, state: { waiting: { reason } } }] };
+      await world.objects.write([{ type: 'create', kind: 'Pod', object: { metadata, status } }]);
+      await world.at(20);
+      assert.deepEqual([namesOf(world.jobs()), world.active()], [jobs, jobs], reason);
+    }
+  });
+
   it('applies the concurrency policy to a Job that was started by hand', async () => {
     for (const [concurrencyPolicy, jobs] of [
       ['Allow', ['by-hand', run(10)]],
