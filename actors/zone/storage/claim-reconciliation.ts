@@ -31,6 +31,8 @@ import {
   storageBytes,
 } from '../../objects/storage/volume-claims.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
+import { isPodLive } from '../../kinds/pod/pod-status.ts';
+import { REPLICATED_PROVISIONER } from '../../objects/storage/replicated-volumes.ts';
 import { primaryZoneOf, zoneRefusal } from '../../objects/federation/claim-zones.ts';
 import { releaseStandby } from './standby-release.ts';
 import { expansion } from './expansion.ts';
@@ -193,6 +195,8 @@ function bindClaim(view: ObjectView, records: StoreView, claim: Claim, { nowMs }
   const refusal = isNodeProvisioner(storageClass.provisioner) ? localRefusal(claim) : undefined;
   if (refusal !== undefined) return say(claim, 'Warning', 'ProvisioningFailed', refusal);
   if (waitsForConsumer(storageClass)) {
+    const node = nodeOfPinnedPod(view, claim, storageClass);
+    if (node !== undefined) return update(withSelectedNode(claim, node));
     const message = 'waiting for first consumer to be created before binding';
     return say(claim, 'Normal', 'WaitForFirstConsumer', message);
   }
@@ -240,8 +244,35 @@ function selectNode(view: ObjectView, claim: Claim, provisioner: string): Plan {
     const warning = say(claim, 'Warning', 'ProvisioningFailed', message);
     return { ...warning, requeueAfterMs: RETRY_MS };
   }
-  const annotations = { ...claim.metadata.annotations, [SELECTED_NODE]: node };
-  return update({ ...claim, metadata: { ...claim.metadata, annotations } });
+  return update(withSelectedNode(claim, node));
+}
+
+const withSelectedNode = (claim: Claim, node: string): Claim => ({
+  ...claim,
+  metadata: {
+    ...claim.metadata,
+    annotations: { ...claim.metadata.annotations, [SELECTED_NODE]: node },
+  },
+});
+
+/**
+ * A pod with a `nodeName` never meets the scheduler, which selects the node of a claim. Only for the built-in classes:
+ * another provisioner removes the selection to ask for a different node.
+ */
+function nodeOfPinnedPod(
+  view: ObjectView,
+  claim: Claim,
+  { provisioner }: Stored<'StorageClass'>,
+): string | undefined {
+  if (!isNodeProvisioner(provisioner) && provisioner !== REPLICATED_PROVISIONER) return undefined;
+  const { namespace, name } = claim.metadata;
+  const pinned = [...view.podsMarked('volume-claims', namespace)].find(
+    (pod) => pod.spec?.nodeName !== undefined && isPodLive(pod) && claimNamesOf(pod).includes(name),
+  );
+  const node = view.get('Node', '', pinned?.spec?.nodeName ?? '');
+  const isAble =
+    node !== undefined && (provisioner !== GEO_PROVISIONER || geoRefusal(node) === undefined);
+  return isAble ? node.metadata.name : undefined;
 }
 
 const update = (object: Claim): Plan => ({

@@ -64,7 +64,8 @@ function keysOf(
       return claims.map((claim) => own('PersistentVolumeClaim', claim));
     }
     case 'Pod':
-      return object === undefined ? endingClaims(previous as Stored<'Pod'>, view) : [];
+      if (object === undefined) return endingClaims(previous as Stored<'Pod'>, view);
+      return previous === undefined ? claimsOfPinnedPod(object as Stored<'Pod'>) : [];
     default:
       // Nodes matter only when they are deleted, because of the volumes that are lost with them.
       return object === undefined
@@ -75,6 +76,11 @@ function keysOf(
         : [];
   }
 }
+
+const claimsOfPinnedPod = (pod: Stored<'Pod'>): readonly string[] =>
+  pod.spec?.nodeName === undefined
+    ? []
+    : claimNamesOf(pod).map((name) => keyOf('PersistentVolumeClaim', pod.metadata.namespace, name));
 
 /** The claims whose deletion waited for this pod. */
 const endingClaims = (pod: Stored<'Pod'>, view: ObjectView): readonly string[] =>

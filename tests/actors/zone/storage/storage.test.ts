@@ -34,6 +34,15 @@ const preMade = (name: string, node: string, change: object = {}): PersistentVol
 });
 
 describe('storage', () => {
+  it('makes the volume of a pod that names its node there', async () => {
+    const cluster = await createStorageCluster(1, NODES);
+    await cluster.create('PersistentVolumeClaim', testClaim('data'));
+    const pod = claimingPod('pinned', 'data');
+    await cluster.create('Pod', { ...pod, spec: { ...pod.spec!, nodeName: 'two' } });
+    await cluster.until('it is bound', () => isBound(cluster, 'data'));
+    assert.deepEqual(cluster.host('two').claims(), [cluster.volumeOf('data')!.metadata?.name]);
+  });
+
   it('gives a claim the default class, waits for its first pod, and makes the volume where that goes', async () => {
     const cluster = await createStorageCluster(1, NODES);
     await cluster.create('PersistentVolumeClaim', testClaim('data'));
