@@ -9,6 +9,7 @@ import {
   validateIngressClassGiven,
   validateIngressStatus,
 } from './ingress-validation.ts';
+import { rememberSecrets } from './previous-certificates.ts';
 
 /** How many hosts the table cell lists; the rest are only counted. */
 const SHOWN = 3;
@@ -48,6 +49,7 @@ export const ingressKind: KindDefinition<'Ingress'> = {
     validate: validateIngress,
     validateCreate: validateIngressClassGiven,
     validateUpdate: () => [],
+    prepareUpdate: rememberSecrets,
     validateStatus: validateIngressStatus,
     hasStatus: true,
     countsGenerations: true,

@@ -34,6 +34,7 @@ import type { SharedHosts } from './nginx/shared-hosts.ts';
 import { HOST_GUARDS } from './nginx/unsupported-restrictions.ts';
 import { definedOnly } from './nginx/value-reader.ts';
 import { ROUTE_VARIABLES } from './nginx/variables.ts';
+import { previousSecrets } from '../../kinds/networking/previous-certificates.ts';
 import type { Reservations } from './reservations.ts';
 import type { RouteSettings } from './route-settings.ts';
 import { serviceBackend } from './service-backends.ts';
@@ -104,6 +105,7 @@ export function readIngress(
   const unnamed = written.length === 0 ? [''] : hosts;
   const secured = tls.map(({ hosts: named = [], secretName = '' }) => ({
     secretName,
+    previous: previousSecrets(ingress, secretName),
     hosts:
       named.length === 0 ? unnamed : [...new Set(named.flatMap(withOtherNames))].filter(isAllowed),
   }));
@@ -318,20 +320,29 @@ function isUsable({ type, path }: PathMatch): boolean {
 
 function certificatesOf(
   owner: RouteOwner,
-  entries: readonly { readonly secretName: string; readonly hosts: readonly string[] }[],
+  entries: readonly {
+    readonly secretName: string;
+    readonly previous: readonly string[];
+    readonly hosts: readonly string[];
+  }[],
   view: View,
   report: Report,
 ): readonly Certificate[] {
   const { namespace } = owner;
   // TLS entries without hosts share one host list, and only the first usable certificate for that list would be served.
   const covered = new Set<readonly string[]>();
-  return entries.flatMap(({ hosts, secretName }) => {
+  return entries.flatMap(({ hosts, secretName, previous }) => {
     if (secretName === '') return [];
-    const secret = view.get('Secret', namespace, secretName);
-    const found = secret === undefined ? { problem: 'does not exist' } : pemOf(secret);
-    if ('problem' in found) report('CertificateMissing', `Secret ${secretName} ${found.problem}`);
+    const read = (name: string): ReturnType<typeof pemOf> => {
+      const secret = view.get('Secret', namespace, name);
+      return secret === undefined ? { problem: 'does not exist' } : pemOf(secret);
+    };
+    const own = read(secretName);
+    if ('problem' in own) report('CertificateMissing', `Secret ${secretName} ${own.problem}`);
+    const served = 'problem' in own ? previous.find((name) => 'pem' in read(name)) : secretName;
+    const found = served === secretName || served === undefined ? own : read(served);
     if ('problem' in found || covered.has(hosts)) return [];
     covered.add(hosts);
-    return { owner, secret: `${namespace}/${secretName}`, port: TLS_PORT, hosts, pem: found.pem };
+    return { owner, secret: `${namespace}/${served}`, port: TLS_PORT, hosts, pem: found.pem };
   });
 }

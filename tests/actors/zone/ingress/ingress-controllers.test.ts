@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
+import { rememberSecrets } from '../../../../actors/kinds/networking/previous-certificates.ts';
 import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
 import type { ObjectView } from '../../../../actors/objects/objects.ts';
 import { acmeRequests } from '../../../../actors/zone/ingress/acme/certificate-requests.ts';
@@ -75,6 +76,30 @@ const node = (name: string, address: string, reason: string, message = ''): Test
       ],
     },
   },
+});
+
+describe('an Ingress whose TLS Secret is renamed', () => {
+  it('serves the previous Secret until the new one exists', async () => {
+    const authority = await createAuthority();
+    const { certificate, key } = await authority.issue('CN=shop.org', 'server', ['shop.org']);
+    const data = { 'tls.crt': btoa(certificate), 'tls.key': btoa(key) };
+    const secret = (name: string): TestObject => ({
+      kind: 'Secret',
+      object: { metadata: { name, namespace: 'default' }, data },
+    });
+    const rename = (old: Ingress, secretName: string): Ingress => {
+      const next = { ...old, spec: { ...old.spec, tls: [{ hosts: ['shop.org'], secretName }] } };
+      rememberSecrets(next, old);
+      return next;
+    };
+    const object = rename(rename(shop.object as Ingress, 'mistyped'), 'new');
+    const served = (...names: readonly string[]): readonly string[] =>
+      routesIn(viewOf([classOf(), { kind: 'Ingress', object }, ...names.map(secret)]))
+        .table()
+        .certificates.map((one) => one.secret);
+    assert.deepEqual(served('shop'), ['default/shop']);
+    assert.deepEqual(served('shop', 'new'), ['default/new']);
+  });
 });
 
 describe('an Ingress reports', () => {
