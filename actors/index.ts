@@ -148,3 +148,30 @@ export type {
 export type { Invitation } from './resources/users/invitation-resource.ts';
 export type { AuthenticationSettings } from './peer/users/feature.ts';
 export type { ReplicaStatus } from './node/images/image-replicas.ts';
+export type { MaintenanceObject } from './resources/maintenance/maintenance-resource.ts';
+export type { OperationObject } from './resources/maintenance/operations-resource.ts';
+export {
+  onlyNodeOf,
+  performThroughApi,
+  readThroughApi,
+  resultOfStatus,
+  type CallApi,
+} from './objects/maintenance/maintenance-api.ts';
+export type {
+  ActionResult,
+  ClusterFacts,
+  MaintenanceAction,
+} from './objects/maintenance/maintenance-facts.ts';
+export { strandedText } from './objects/maintenance/refusals.ts';
+export {
+  isMaintenanceOver,
+  maintenanceStatus,
+  maintenanceTitle,
+  newMaintenance,
+  type Maintenance,
+  type MaintenanceSpec,
+  type MaintenanceStatus,
+} from './objects/maintenance/maintenance-record.ts';
+export { stepMaintenance, type MaintenanceHost } from './objects/maintenance/maintenance-step.ts';
+export { belongsTo } from './objects/maintenance/workloads.ts';
+export { LIFETIME_ANNOTATION, TEMPORARY_LABEL } from './kinds/meta/temporary-objects.ts';

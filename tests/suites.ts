@@ -166,7 +166,6 @@ export const PARTS: readonly Part[] = [
         'cli/restore',
         'cli/compose/public-projects',
         'cli/compose/checks',
-        'cli/compose/successors',
         'cli/start/bundled-program',
         'long-suite/resume',
         'uncaught-errors',

@@ -8,6 +8,7 @@ import { POD_MONITOR, SERVICE_MONITOR } from '../objects/metrics/monitor-scope.t
 import { allocationKey } from '../objects/scheduling/allocation.ts';
 import { parseStoreKey, storePrefix } from '../objects/store/object-keys.ts';
 import { historyRecords } from '../objects/history/change-history.ts';
+import { maintenanceRecords } from '../objects/maintenance/maintenance-record.ts';
 
 /**
  * `common`: every light peer holds all of them. `naming`: a light peer holds those that contain its node's name.
@@ -97,9 +98,11 @@ export function holdingOf(
   object: ObjectKey | undefined = parseStoreKey(key),
 ): Holding {
   // Keys that are not objects are the zone's own records, which any feature may read. Allocations are the exception:
-  // each changes with the pods of one node, and would otherwise be sent to all nodes. Only the API reads histories.
+  // each changes with the pods of one node, and would otherwise be sent to all nodes. Only full peers read the others.
   if (object === undefined)
-    return key.startsWith(allocationKey('')) || key.startsWith(historyRecords.prefix)
+    return [allocationKey(''), historyRecords.prefix, maintenanceRecords.prefix].some((prefix) =>
+      key.startsWith(prefix),
+    )
       ? 'needed'
       : 'common';
   const { kind, name } = object;

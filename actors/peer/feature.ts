@@ -67,6 +67,7 @@ export interface OpenedPeer {
   readonly series: () => LeafSource;
   readonly streams: Pick<PodStreams, 'logs' | 'connect'>;
   readonly logSearch: () => LogSearch;
+  readonly api: () => ApiHandler;
 }
 
 export interface GuardContext {

@@ -13,6 +13,7 @@ import { ingressFeature } from './ingress/feature.ts';
 import { lightPeersFeature } from './light-peers/feature.ts';
 import { logsFeature } from './logs/feature.ts';
 import { machinesFeature } from './machines/feature.ts';
+import { maintenanceFeature } from './maintenance/feature.ts';
 import { metricsFeature } from './metrics/feature.ts';
 import { pkiFeature } from './pki/feature.ts';
 import { protectionFeature } from './protection/feature.ts';
@@ -43,6 +44,7 @@ export const FEATURES: readonly Feature[] = [
   backupFeature,
   upgradeFeature,
   machinesFeature,
+  maintenanceFeature,
   lightPeersFeature,
   healthFeature,
   historyFeature,

@@ -5,8 +5,16 @@
 import type { PeerParts } from '../resources/peer-parts.ts';
 import { failed, ok, SkeinError, wait, type Clock, type Result } from '../../runtime/index.ts';
 import type { ApiHandler } from '../api/api-server.ts';
-import { bodyOf } from '../api/request/api-request.ts';
-import type { Status } from '../api/status.ts';
+import { callOwnApi } from '../api/request/own-calls.ts';
+import { performThroughApi } from '../objects/maintenance/maintenance-api.ts';
+import { isMaintenanceOver, newMaintenance } from '../objects/maintenance/maintenance-record.ts';
+import {
+  stepMaintenance,
+  type MaintenanceHost,
+  type MaintenanceProgress,
+} from '../objects/maintenance/maintenance-step.ts';
+import { cordonOwnerOf } from '../objects/maintenance/node-marks.ts';
+import { viewFacts } from '../objects/maintenance/view-facts.ts';
 import type { Objects } from '../objects/objects.ts';
 import { handOverFromPeer } from '../resources/images/handover-resource.ts';
 import { soleReplicaRefusal } from '../objects/storage/replicated-volumes.ts';
@@ -18,43 +26,7 @@ const REGISTRATION_TIMEOUT_MS = 10_000;
 const HANDOVER_TIMEOUT_MS = 60_000;
 const DRAIN_TIMEOUT_MS = 90_000;
 const REPLICA_REMOVAL_TIMEOUT_MS = 20_000;
-const POLL_INTERVAL_MS = 100;
-/**
- * A pod that does not end is evicted again, because the first request may have been lost, for example without a
- * leader.
- */
-const EVICT_RETRY_MS = 3_000;
 const ATTEMPTS_LIMIT = 20;
-/** An error message names at most this many pods. */
-const LISTED_PODS_LIMIT = 5;
-
-/** Asks the API to evict a pod. Resolves with the reason if a disruption budget forbids it. */
-export type Evict = (pod: {
-  readonly namespace: string;
-  readonly name: string;
-}) => Promise<string | undefined>;
-
-/** Evicts pods through this peer's own API, as the user of its node. So grace periods and disruption budgets apply. */
-export const evictThrough =
-  (gateway: ApiHandler, node: string): Evict =>
-  async ({ namespace, name }) => {
-    const eviction = {
-      apiVersion: 'policy/v1',
-      kind: 'Eviction',
-      metadata: { namespace, name },
-    };
-    const response = await gateway.handle({
-      method: 'POST',
-      path: `/api/v1/namespaces/${namespace}/pods/${name}/eviction`,
-      query: new URLSearchParams(),
-      headers: { 'content-type': 'application/json' },
-      body: Buffer.from(JSON.stringify(eviction)),
-      certificateUser: { name: `system:node:${node}`, groups: ['system:nodes'] },
-    });
-    if (response.status !== 429) return undefined;
-    const { message, details } = bodyOf(response) as Partial<Status>;
-    return details?.causes?.[0]?.message ?? message;
-  };
 
 /**
  * Errors: forbidden (the last peer, or the last one that is no witness), timeout (pods did not end), unavailable (no
@@ -70,7 +42,7 @@ export async function leaveZone(
     store,
     work,
   }: Pick<PeerParts, 'objects' | 'zoneLog' | 'mesh' | 'store' | 'work'>,
-  evict: Evict,
+  gateway: Pick<ApiHandler, 'handle'>,
   clock: Clock,
   leavesData = false,
 ): Promise<Result<void>> {
@@ -115,9 +87,7 @@ export async function leaveZone(
   };
   const handedOver = await handOver();
   if (!handedOver.ok) return handedOver;
-  const cordoned = await cordon(objects, name);
-  if (!cordoned.ok) return cordoned;
-  const drained = await drain(objects, name, evict, clock);
+  const drained = await drain(objects, name, gateway, clock);
   if (!drained.ok) return drained;
   const why =
     soleReplicaRefusal(objects.view.list('PersistentVolume'), name) ??
@@ -141,47 +111,55 @@ export async function leaveZone(
   return ok(undefined);
 }
 
-async function cordon(objects: Objects, name: string): Promise<Result<unknown>> {
-  return again(() => {
-    const node = objects.view.get('Node', '', name);
-    if (node === undefined || node.spec?.unschedulable === true) return undefined;
-    const object = { ...node, spec: { ...node.spec, unschedulable: true } };
-    return objects.write([{ type: 'update', kind: 'Node', object }]);
-  });
-}
-
+/**
+ * A maintenance has drained the node before, unless a client has asked this peer directly. This runs the same plan for
+ * the pods that are left, as the user of the node.
+ */
 async function drain(
   objects: Objects,
   name: string,
-  evict: Evict,
+  gateway: Pick<ApiHandler, 'handle'>,
   clock: Clock,
 ): Promise<Result<void>> {
-  const untilMs = clock.monotonicMs() + DRAIN_TIMEOUT_MS;
-  const askedAtMs = new Map<string, number>();
-  const held = new Map<string, string>();
-  for (;;) {
-    const pods = objects.view.podsOnNode(name);
-    if (pods.length === 0) return ok(undefined);
-    if (clock.monotonicMs() > untilMs) {
-      const reasons = pods.flatMap(({ metadata }) => held.get(metadata.uid) ?? []);
-      const sentence =
-        reasons.length > 0
-          ? `${reasons.length} pods cannot be evicted now: ${reasons.slice(0, LISTED_PODS_LIMIT).join('; ')}. Add replicas or change the disruption budget, and try again`
-          : `${pods.length} pods did not terminate within ${DRAIN_TIMEOUT_MS / 1000} s; delete them with --grace-period=0 and try again`;
-      return failed(new SkeinError('timeout', sentence));
-    }
-    for (const { metadata } of pods) {
-      const { namespace, name: pod, uid, deletionTimestamp } = metadata;
-      const nowMs = clock.monotonicMs();
-      const isAsked = nowMs - (askedAtMs.get(uid) ?? Number.NEGATIVE_INFINITY) < EVICT_RETRY_MS;
-      if (isAsked || deletionTimestamp !== undefined) continue;
-      askedAtMs.set(uid, nowMs);
-      const why = await evict({ namespace, name: pod });
-      if (why === undefined) held.delete(uid);
-      else held.set(uid, `${namespace}/${pod}: ${why}`);
-    }
-    await wait(clock, POLL_INTERVAL_MS);
+  const node = objects.view.get('Node', '', name);
+  if (node === undefined) return ok(undefined);
+  const user = { name: `system:node:${name}`, groups: ['system:nodes'] };
+  const host: MaintenanceHost = {
+    nowMs: () => clock.monotonicMs(),
+    observe: async () => ({
+      ...viewFacts(objects.view),
+      surge: undefined,
+      unplaceable: (pods) => pods,
+    }),
+    perform: async (action, maintenance) => {
+      if (action.type === 'evict' || action.type === 'check-eviction')
+        return performThroughApi(callOwnApi(gateway, user), action, maintenance);
+      if (action.type !== 'update-node') return { type: 'ok' };
+      const written = await objects.write([{ type: 'update', kind: 'Node', object: action.node }]);
+      return written.ok ? { type: 'ok' } : { type: 'retry', why: written.error.message };
+    },
+  };
+  const spec = {
+    type: 'leave',
+    machines: [name],
+    timeoutSeconds: DRAIN_TIMEOUT_MS / 1_000,
+    force: true,
+    ignoresDaemonSets: true,
+    deletesEmptyDirs: true,
+  } as const;
+  let progress: MaintenanceProgress = {
+    maintenance: newMaintenance(cordonOwnerOf(node) ?? name, spec, user, host.nowMs()),
+    results: new Map(),
+    delayMs: 0,
+  };
+  while (progress.maintenance.phase !== 'leaving' && !isMaintenanceOver(progress.maintenance)) {
+    if (progress.delayMs > 0) await wait(clock, progress.delayMs);
+    progress = await stepMaintenance(host, progress.maintenance, progress.results);
   }
+  const { failure } = progress.maintenance;
+  return failure === undefined
+    ? ok(undefined)
+    : failed(new SkeinError('timeout', `${name} was not drained: ${failure.message}`));
 }
 
 async function removeNode(objects: Objects, name: string): Promise<Result<unknown>> {

@@ -119,6 +119,7 @@ async function compose(
     series,
     streams: lateStreams,
     logSearch: () => logSearch,
+    api: () => gateway,
   };
   const duties = FEATURES.flatMap((feature) => feature.duties?.(openedPeer) ?? []);
   known.writeGuard = createPeerWriteGuard({

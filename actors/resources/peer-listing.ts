@@ -11,7 +11,7 @@ export interface ListedPeer extends Pick<Member, 'peer' | 'addresses' | 'facts' 
   readonly endedAtMs: number | undefined;
 }
 
-/** All peers that the mesh sees or that are members in the log. Those that are gone from both are omitted. */
+/** All peers that the mesh sees or that are members in the log. Omits those that are gone from both, or have a successor. */
 export function listPeers(
   members: readonly Member[],
   records: readonly PeerRecord[],
@@ -20,9 +20,13 @@ export function listPeers(
   const known = new Map(records.map((record) => [record.peer, record]));
   const isListed = (peer: PeerId): boolean =>
     seen.has(peer) || known.get(peer)?.endedAtMs === undefined;
-  return [...new Set([...seen.keys(), ...known.keys()])]
+  const all = [...new Set([...seen.keys(), ...known.keys()])]
     .filter(isListed)
     .map((peer) => listed(peer, seen.get(peer), known.get(peer)));
+  const present = new Set(
+    all.flatMap(({ name, endedAtMs }) => (endedAtMs === undefined ? name : [])),
+  );
+  return all.filter(({ name, endedAtMs }) => endedAtMs === undefined || !present.has(name));
 }
 
 function listed(

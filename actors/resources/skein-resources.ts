@@ -221,6 +221,8 @@ function peerStatuses(deps: ResourceDependencies, ports: SkeinResourceDependenci
 const NODE_USER = 'system:node:';
 
 function leaves(ports: SkeinResourceDependencies): ExtraResource {
+  /** Requests share one departure, also after it has succeeded. */
+  let leaving: Promise<Result<void>> | undefined;
   return {
     plural: 'leaves',
     singular: 'leave',
@@ -235,8 +237,17 @@ function leaves(ports: SkeinResourceDependencies): ExtraResource {
         return refuse('forbidden', `${user.name} may not remove ${ports.name} from the zone`);
       }
       const { leaveData } = (body['spec'] ?? {}) as { readonly leaveData?: unknown };
-      const left = await ports.leave(leaveData === true);
-      if (!left.ok) return left;
+      const { name = ports.name } = (body['metadata'] ?? {}) as { readonly name?: unknown };
+      if (name !== ports.name)
+        return refuse(
+          'invalid',
+          `this is ${ports.name}, and not ${JSON.stringify(name)}: ask that peer`,
+        );
+      const left = await (leaving ??= ports.leave(leaveData === true));
+      if (!left.ok) {
+        leaving = undefined;
+        return left;
+      }
       return reply({
         kind: 'Leave',
         apiVersion,

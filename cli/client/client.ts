@@ -3,7 +3,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { WebSocket } from 'ws';
 import type { Clock, Random, Timer } from '../../runtime/index.ts';
-import { CommandFailure, EXIT, unreachablePeer } from '../shell/failure.ts';
+import { CommandFailure, EXIT, UnreachablePeer, unreachablePeer } from '../shell/failure.ts';
 import type { PeerAccess } from './kubeconfig/kubeconfig.ts';
 import {
   ConnectionFailure,
@@ -178,10 +178,9 @@ export function createClient(options: ClientOptions): Client {
         options.note(`Cannot reach ${trouble}; trying the next peer.`);
       }
     }
+    if (failures.length === 1) throw new UnreachablePeer(failures[0]!);
     throw unreachablePeer(
-      failures.length === 1
-        ? `Cannot reach ${failures[0]}. Is the peer running? Use --peer URL to try another.`
-        : `No peer can be reached:\n${failures.map((line) => `  ${line}`).join('\n')}`,
+      `No peer can be reached:\n${failures.map((line) => `  ${line}`).join('\n')}`,
     );
   };
 

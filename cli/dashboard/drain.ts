@@ -1,4 +1,4 @@
-// The decisions of a drain: which pods are evicted, what each eviction loses, and how far the drain has come.
+// The requests of a drain, what its evictions lose, and how far the zone has come with it.
 
 import type { RemedyRequest } from '../../actors/objects/health/finding.ts';
 import { ownerOf, type Pod } from './objects.ts';
@@ -7,24 +7,58 @@ import { mergePatch } from './requests.ts';
 
 export const cordonRequest = (machine: string, isCordoned: boolean): RemedyRequest =>
   mergePatch(isCordoned ? 'Cordon' : 'Uncordon', `/api/v1/nodes/${machine}`, {
+    metadata: { annotations: { 'skein.dev/cordoned-for': null } },
     spec: { unschedulable: isCordoned ? true : null },
   });
 
-/** The Eviction API checks disruption budgets. The uid protects a later pod of the same name. */
-export function evictionRequest({ metadata = {} }: Pod): RemedyRequest {
-  const { name, namespace, uid } = metadata;
-  return {
-    label: 'Evict',
-    method: 'POST',
-    path: `/api/v1/namespaces/${namespace}/pods/${name}/eviction`,
-    body: {
-      apiVersion: 'policy/v1',
-      kind: 'Eviction',
-      metadata: { name, namespace },
-      deleteOptions: { preconditions: { uid } },
-    },
+export const MAINTENANCES_PATH = '/apis/skein.dev/v1/maintenances';
+const DRAIN_TIMEOUT_SECONDS = 3_600;
+
+/** The part of a Maintenance that the page shows. */
+export interface MaintenanceObject {
+  readonly metadata: { readonly name: string };
+  readonly spec: {
+    readonly type: 'drain' | 'reboot' | 'leave';
+    readonly machines: readonly string[];
+  };
+  readonly status: {
+    readonly phase: string;
+    readonly finished: number;
+    readonly by: string;
+    readonly waitingFor?: string;
+    readonly failure?: { readonly reason: string; readonly message: string };
+    readonly pods: readonly {
+      readonly uid: string;
+      readonly namespace: string;
+      readonly name: string;
+      readonly node: string;
+      readonly state: 'waiting' | 'blocked' | 'terminating' | 'evicted' | 'kept';
+      readonly why?: string;
+    }[];
   };
 }
+
+export const drainRequest = (machine: string, acceptsLoss: boolean): RemedyRequest => ({
+  label: 'Drain',
+  method: 'POST',
+  path: MAINTENANCES_PATH,
+  body: {
+    spec: {
+      type: 'drain',
+      machines: [machine],
+      timeoutSeconds: DRAIN_TIMEOUT_SECONDS,
+      skipsLosses: true,
+      force: acceptsLoss,
+      deletesEmptyDirs: acceptsLoss,
+    },
+  },
+});
+
+export const cancelRequest = ({ metadata }: MaintenanceObject): RemedyRequest => ({
+  label: 'Stop',
+  method: 'DELETE',
+  path: `${MAINTENANCES_PATH}/${metadata.name}`,
+});
 
 /** The pods of DaemonSets stay, because their controller ignores the cordon. */
 export const isDrained = (pod: Pod): boolean => ownerOf(pod)?.kind !== 'DaemonSet';
@@ -37,45 +71,35 @@ export function lossOf(pod: Pod): string | undefined {
   return hasData ? 'loses the data of its emptyDir volume' : undefined;
 }
 
-export interface DrainedPod {
-  readonly uid: string;
-  /** `NAMESPACE/NAME`. */
-  readonly name: string;
-  /** `blocked`: the eviction was refused, and is tried again. `kept`: the user did not accept its loss. */
-  readonly state: 'blocked' | 'terminating' | 'evicted' | 'kept';
-  readonly why?: string | undefined;
+export const isUnderWay = ({ status: { phase } }: MaintenanceObject): boolean =>
+  phase !== 'done' && phase !== 'failed';
+
+/** The one that is under way, or else the latest. `all` has the oldest first. */
+export function lastMaintenanceOf(
+  all: readonly MaintenanceObject[],
+  machine: string,
+): MaintenanceObject | undefined {
+  const own = all.filter(({ spec }) => spec.machines.includes(machine));
+  return own.find(isUnderWay) ?? own.at(-1);
 }
 
-/** Evicts a pod, and resolves with the reason if that is refused. */
-export type Evict = (pod: Pod) => Promise<string | undefined>;
-
-/**
- * One round of a drain: evicts the machine's `present` pods. Pods of the round `before` that are no longer present count
- * as evicted.
- */
-export async function drainRound(
-  before: readonly DrainedPod[],
-  present: readonly Pod[],
-  acceptsLoss: boolean,
-  evict: Evict,
-): Promise<readonly DrainedPod[]> {
-  const pods = new Map<string, DrainedPod>(
-    before.map(({ uid, name }) => [uid, { uid, name, state: 'evicted' }]),
+/** Undefined unless it is the machine's turn. */
+export function activityOf(all: readonly MaintenanceObject[], machine: string): string | undefined {
+  const found = all.find(
+    (one) => isUnderWay(one) && one.spec.machines[one.status.finished] === machine,
   );
-  for (const pod of present.filter(isDrained)) {
-    const { uid = '', namespace, name, deletionTimestamp } = pod.metadata ?? {};
-    const set = (state: DrainedPod['state'], why?: string): unknown =>
-      pods.set(uid, { uid, name: `${namespace}/${name}`, state, why });
-    const loss = acceptsLoss ? undefined : lossOf(pod);
-    if (deletionTimestamp !== undefined) set('terminating');
-    else if (loss !== undefined) set('kept', loss);
-    else {
-      const refusal = await evict(pod);
-      set(refusal === undefined ? 'terminating' : 'blocked', refusal);
-    }
-  }
-  return [...pods.values()];
+  const { phase = 'queued' } = found?.status ?? {};
+  if (phase === 'queued' || phase === 'checking') return undefined;
+  return phase === 'rebooting' || phase === 'leaving' ? phase : 'draining';
 }
 
-export const isDrainOver = (pods: readonly DrainedPod[]): boolean =>
-  pods.every(({ state }) => state === 'evicted' || state === 'kept');
+export function progressTitle(maintenance: MaintenanceObject, machine: string): string {
+  const { spec, status } = maintenance;
+  const noun = spec.type === 'leave' ? 'removal' : spec.type;
+  if (isUnderWay(maintenance))
+    return `${{ drain: 'Draining', reboot: 'Rebooting', leave: 'Removing' }[spec.type]} ${machine}`;
+  if (status.phase === 'failed') return `The ${noun} has stopped`;
+  if (spec.type === 'reboot') return `${machine} has rebooted`;
+  const hasKept = status.pods.some(({ node, state }) => node === machine && state === 'kept');
+  return `${machine} is ${hasKept ? 'partly ' : ''}drained`;
+}

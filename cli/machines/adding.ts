@@ -19,7 +19,12 @@ import { CONCURRENCY, inspectAll, progressPrinter } from './machine-list.ts';
 import { readArchives, releaseFinder } from './releases.ts';
 import { apiSponsor, sshSponsor, type Sponsor } from './sponsor.ts';
 import { quote, type Connections } from './ssh.ts';
-import { finishFounding, inviteAdministrator, markFounder } from './zone-founding.ts';
+import {
+  finishFounding,
+  inviteAdministrator,
+  markFounder,
+  unmarkFounder,
+} from './zone-founding.ts';
 import { readLoginFile } from '../client/login/book-file.ts';
 import { logIn } from '../access/logging-in.ts';
 import type { Terminal } from '../shell/terminal.ts';
@@ -241,12 +246,15 @@ export async function addMachines(terminal: Terminal, options: AdditionOptions):
     );
     if (!machine.hasService) await install(machine, ['--prepare']);
   };
-  const join = async (machine: Inspected, sponsor: Sponsor, newZone?: string): Promise<void> =>
-    install(
+  const join = async (machine: Inspected, sponsor: Sponsor, newZone?: string): Promise<void> => {
+    // An earlier attempt has failed to create a zone there.
+    if (newZone === undefined && machine.foundedFrom !== undefined) await unmarkFounder(machine);
+    await install(
       machine,
       [await joinAddress(machine, sponsor), '--token=-'],
       await sponsor.createToken(newZone),
     );
+  };
   /** Resolves with the machines for which the step has succeeded. */
   const each = async (
     some: readonly Inspected[],

@@ -1,6 +1,6 @@
 // Finds out over SSH what a machine is and which peer it has, and sends it an executable.
 
-import { PROGRAM } from './service/service-program.ts';
+import { FOUNDER_MARK, PROGRAM } from './service/service-program.ts';
 import { UNIT_FILE } from './service/systemd.ts';
 import { refused } from '../shell/failure.ts';
 import type { Release } from './releases.ts';
@@ -9,8 +9,6 @@ import type { PeerStatusOfAnyRelease } from '../client/api/health-resources.ts';
 
 /** Beside the program, because temporary directories are often mounted with noexec. */
 const UPLOAD = `${PROGRAM}.upload`;
-/** Names the zone beside which this machine is creating one, until the owner has their rights in it. */
-export const FOUNDER_MARK = `${PROGRAM}.founding`;
 /** For the executable, and the packages that it installs. */
 const FREE_KIB_LIMIT = 1 << 20;
 

@@ -1,10 +1,11 @@
 // Makes the responding peer leave its cluster, unless data would stay behind.
 
-import { localClaims } from '../storage/local-data.ts';
-import { moveVolumesOff } from '../storage/volume-moves.ts';
-import { refused } from '../shell/failure.ts';
+import { createClient } from '../client/client.ts';
 import type { OperationContext } from '../client/session.ts';
+import { runMaintenance } from './maintenance/following.ts';
 
+/** For each step. A machine that its provider is about to take away cannot wait long. */
+const STEP_TIMEOUT_SECONDS = 300;
 /** The peer answers only after it has left: it hands over its images, and waits for its pods to end. */
 const LEAVE_TIMEOUT_MS = 300_000;
 
@@ -16,23 +17,47 @@ export interface LeaveOptions {
 
 /** Resolves with the name of the peer that has left. */
 export async function leaveCluster(
-  { client, terminal }: OperationContext,
-  { movesVolumes, leavesData }: LeaveOptions,
+  context: OperationContext,
+  options: LeaveOptions,
 ): Promise<string> {
-  const { status } = await client.api.peerStatuses.get('self');
-  const isWitness = status.witnesses?.includes(status.name) === true;
-  if (movesVolumes) await moveVolumesOff(client, status.name, terminal);
-  const claims = await localClaims(client, status.name);
-  if (claims !== '' && !leavesData) {
-    throw refused(
-      `These claims have their data on ${status.name} only, and it stays behind when the peer leaves:\n${claims}Add --move-volumes to take them to other machines, or --leave-data to go without them.`,
-    );
-  }
-  const first = isWitness ? 'it gives up its vote' : 'its pods are moved';
-  terminal.err(`${status.name} is leaving: ${first}, then it exits…\n`);
-  await client.api.leaves.create(
-    { spec: { leaveData: leavesData } },
-    { timeoutMs: LEAVE_TIMEOUT_MS },
-  );
-  return status.name;
+  const { client, terminal } = context;
+  const { name, witnesses } = (await client.api.peerStatuses.get('self')).status;
+  // The session's client would go on to the next peer, which would leave instead.
+  const own = createClient({
+    peers: [client.peer()],
+    mayMoveOn: false,
+    note: client.note,
+    ports: terminal.ports,
+  });
+  const requestLeave = async (): Promise<void> => {
+    const request = { metadata: { name }, spec: { leaveData: options.leavesData } };
+    await own.api.leaves.create(request, { timeoutMs: LEAVE_TIMEOUT_MS });
+  };
+  const first = witnesses?.includes(name) === true ? 'it gives up its vote' : 'its pods are moved';
+  let isAsked = false;
+  await runMaintenance(context, {
+    spec: {
+      type: 'leave',
+      machines: [name],
+      timeoutSeconds: STEP_TIMEOUT_SECONDS,
+      force: true,
+      ignoresDaemonSets: true,
+      deletesEmptyDirs: true,
+      ...options,
+    },
+    lines: (_spec, { phase, hasCordoned }) =>
+      hasCordoned === true || phase === 'leaving'
+        ? [{ isResult: false, text: `${name} is leaving: ${first}, then it exits…` }]
+        : [],
+    requestLeave,
+    confirmLeave: async () => {
+      if (isAsked) return false;
+      isAsked = true;
+      return requestLeave().then(
+        () => true,
+        () => false,
+      );
+    },
+  }).finally(own.close);
+  return name;
 }

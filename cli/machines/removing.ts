@@ -1,15 +1,16 @@
-// Removes machines over SSH, one after the other: drain with their volumes, leave, purge.
+// Removes machines: the zone drains them with their volumes and lets them leave, and they are purged over SSH.
 
+import type { PeerObject } from '../../actors/index.ts';
 import { assertAdministrator } from '../client/access-review.ts';
-import type { Client } from '../client/client.ts';
 import { confirm } from '../shell/confirmation.ts';
 import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
-import { volumeReports } from '../storage/volume-reports.ts';
 import { OWN_SKEIN, type Inspected } from './inspection.ts';
 import { inspectAll, progressPrinter } from './machine-list.ts';
 import { apiSponsor } from './sponsor.ts';
 import type { Connections } from './ssh.ts';
-import { DRAIN_TIMEOUT_SECONDS, drainNodes } from './draining.ts';
+import { DRAIN_TIMEOUT_SECONDS } from './draining.ts';
+import { runMaintenance } from './maintenance/following.ts';
+import { drainLines } from './maintenance/maintenance-text.ts';
 import type { Session } from '../client/session.ts';
 import type { Terminal } from '../shell/terminal.ts';
 
@@ -24,54 +25,79 @@ export interface RemovalOptions {
   readonly isConfirmed: boolean;
 }
 
+const hasLeft = async ({ remote }: Inspected): Promise<boolean> =>
+  /^left$/m.test(await remote.run(HAS_LEFT));
+
 /** Only a member of this zone is drained, and only a machine whose peer has left is purged without that. */
-async function checkRemovable(machine: Inspected, memberIds: readonly string[]): Promise<void> {
-  const { remote, peer, hasService } = machine;
-  if (peer !== undefined && !memberIds.includes(peer.peer))
+async function checkRemovable(machine: Inspected, members: readonly PeerObject[]): Promise<void> {
+  const { remote, peer, hasService, hostname } = machine;
+  const former = members.find(
+    ({ metadata, status }) => metadata.name === hostname.toLowerCase() && status.state !== 'alive',
+  );
+  if (!hasService && former !== undefined)
+    throw refused(
+      `${remote.destination} has no Skein service, but the peer ${former.metadata.name} is still a member. If the machine was reinstalled, give that peer up: skein peers remove ${former.metadata.name}`,
+    );
+  if (peer !== undefined && !members.some(({ spec }) => spec.peerId === peer.peer))
     throw refused(
       `${remote.destination} is the peer ${peer.name} of zone ${peer.zone}, which is not in the current zone. Choose its cluster with --context or --zone.`,
     );
-  if (peer === undefined && hasService && !/^left$/m.test(await remote.run(HAS_LEFT)))
+  if (peer === undefined && hasService && !(await hasLeft(machine)))
     throw refused(
       `The peer on ${remote.destination} does not respond, so its pods and volumes cannot be moved. Start it, or give them up with \`skein peers remove NAME\` and \`skein uninstall --purge\` there.`,
     );
 }
 
-/** A move leaves a claim for the old volume. After the purge, it would look like a copy of the data. */
-async function deleteOldClaims(client: Client, node: string): Promise<void> {
-  for (const { metadata, status } of await volumeReports(client, '')) {
-    if (status.oldVolumeOf === undefined || status.machines.join() !== node) continue;
-    await client.api.persistentVolumeClaims(metadata.namespace).delete(metadata.name);
-  }
+async function purge(terminal: Terminal, machine: Inspected): Promise<void> {
+  await machine.remote.run('skein uninstall --purge --yes', {
+    onLine: progressPrinter(machine, terminal),
+  });
+  terminal.out(`${machine.remote.destination} removed\n`);
 }
 
-async function removeMachine(
+/** Drains all members first, so that nothing moves to one of them. Each that has left is purged, whatever happens to the next. */
+async function removeMembers(
   session: Session,
   terminal: Terminal,
-  machine: Inspected,
-  { force }: RemovalOptions,
+  members: readonly Inspected[],
+  force: boolean,
 ): Promise<void> {
-  const { remote, peer, hasService } = machine;
-  const progress = progressPrinter(machine, terminal);
-  if (!hasService) return progress('has no Skein service');
-  if (peer !== undefined) {
-    const isWitness = peer.witnesses?.includes(peer.name) === true;
-    if (!isWitness) {
-      await drainNodes(session, terminal, {
-        nodes: [peer.name],
-        timeoutMs: DRAIN_TIMEOUT_SECONDS * 1_000,
+  const nameOf = ({ peer }: Inspected): string => peer?.name ?? '';
+  const named = (name: string): Inspected | undefined =>
+    members.find((machine) => nameOf(machine) === name);
+  await runMaintenance(
+    { client: session.client, terminal },
+    {
+      spec: {
+        type: 'leave',
+        machines: members.map(nameOf),
+        timeoutSeconds: DRAIN_TIMEOUT_SECONDS,
         force,
         ignoresDaemonSets: true,
         deletesEmptyDirs: true,
         movesVolumes: true,
-      });
-    }
-    await deleteOldClaims(session.client, peer.name);
-    await remote.run(`${OWN_SKEIN} leave`, { onLine: progress });
-  }
-  await remote.run('skein uninstall --purge --yes', { onLine: progress });
-  terminal.out(`${remote.destination} removed\n`);
-  await session.updateLogin();
+        deletesOldVolumes: true,
+      },
+      lines: drainLines,
+      requestLeave: async (name) => {
+        await named(name)!.remote.run(`${OWN_SKEIN} leave`, {
+          onLine: progressPrinter(named(name)!, terminal),
+        });
+      },
+      confirmLeave: async (name) => {
+        const machine = named(name);
+        return machine !== undefined && hasLeft(machine).catch(() => false);
+      },
+      onEnd: async ({ machines }, { finished }) => {
+        if (finished === 0) return;
+        await session.updateLogin();
+        if (terminal.interrupted.aborted) return;
+        for (const machine of machines.slice(0, finished).flatMap((name) => named(name) ?? []))
+          await purge(terminal, machine);
+      },
+    },
+  );
+  terminal.interrupted.throwIfAborted();
 }
 
 export async function removeMachines(
@@ -82,7 +108,8 @@ export async function removeMachines(
   const { client } = session;
   const { destinations, connections, isConfirmed } = options;
   await assertAdministrator(client, 'remove machines');
-  const memberIds = (await apiSponsor(client).members()).map(({ spec }) => spec.peerId);
+  const members = await apiSponsor(client).members();
+  const memberIds = members.map(({ spec }) => spec.peerId);
   const machines = await inspectAll(destinations, connections, terminal).catch((error: unknown) => {
     const { exitCode, message } = asFailure(error);
     throw new CommandFailure(
@@ -90,7 +117,7 @@ export async function removeMachines(
       `${message}\nFor a machine that is gone, run \`skein peers remove NAME\`.`,
     );
   });
-  for (const machine of machines) await checkRemovable(machine, memberIds);
+  for (const machine of machines) await checkRemovable(machine, members);
   if (memberIds.every((id) => machines.some(({ peer }) => peer?.peer === id)))
     throw refused(
       'No machine of the zone would be left. To delete the zone with its data, run `skein uninstall --purge` on each.',
@@ -100,5 +127,10 @@ export async function removeMachines(
     if (!terminal.isInteractive) throw refused(`${question}: add --yes to confirm that.`);
     await confirm(terminal, `${question}.\nType yes to continue: `);
   }
-  for (const machine of machines) await removeMachine(session, terminal, machine, options);
+  for (const machine of machines.filter(({ peer }) => peer === undefined)) {
+    if (machine.hasService) await purge(terminal, machine);
+    else progressPrinter(machine, terminal)('has no Skein service');
+  }
+  const running = machines.filter(({ peer }) => peer !== undefined);
+  if (running.length > 0) await removeMembers(session, terminal, running, options.force);
 }

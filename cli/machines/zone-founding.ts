@@ -6,7 +6,8 @@
 import { certifiedUser, signInAgain } from '../access/zone-logins.ts';
 import type { Session } from '../client/session.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import { FOUNDER_MARK, OWN_SKEIN, type Inspected } from './inspection.ts';
+import { FOUNDER_MARK } from './service/service-program.ts';
+import { OWN_SKEIN, type Inspected } from './inspection.ts';
 import { progressPrinter } from './machine-list.ts';
 import { quote } from './ssh.ts';
 
@@ -20,6 +21,9 @@ export interface Founding {
 
 export const markFounder = ({ remote }: Inspected, from: string): Promise<unknown> =>
   remote.run(`echo ${quote(from)} > ${FOUNDER_MARK}`);
+
+export const unmarkFounder = ({ remote }: Inspected): Promise<unknown> =>
+  remote.run(`rm -f ${FOUNDER_MARK}`);
 
 /** Resolves with a link of the machine's zone. */
 export async function inviteAdministrator({ remote }: Inspected, name: string): Promise<string> {
@@ -44,5 +48,5 @@ export async function finishFounding(
     );
     progress(`this computer is signed in to zone ${zone} too`);
   }
-  await founder.remote.run(`rm -f ${FOUNDER_MARK}`);
+  await unmarkFounder(founder);
 }

@@ -44,6 +44,20 @@ export const wrongUsage = (message: string): UsageFailure => new UsageFailure(EX
 export const unreachablePeer = (message: string, cause?: unknown): CommandFailure =>
   new CommandFailure(EXIT.unreachable, message, undefined, cause);
 
+/** The only peer that was tried could not be reached. */
+export class UnreachablePeer extends CommandFailure {
+  /** `NAME (URL): reason` */
+  readonly trouble: string;
+
+  constructor(trouble: string) {
+    super(
+      EXIT.unreachable,
+      `Cannot reach ${trouble}. Is the peer running? Use --peer URL to try another.`,
+    );
+    this.trouble = trouble;
+  }
+}
+
 /** Whether the API answered that the object does not exist. */
 export const isNotFound = (error: unknown): boolean =>
   error instanceof CommandFailure && error.status?.code === 404;

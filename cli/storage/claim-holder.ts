@@ -10,8 +10,9 @@ import {
   type NamedClaim,
 } from './claim-pods.ts';
 import type { OperationContext } from '../client/session.ts';
-import { nodeOfLocalVolume, holderPod, type Stored } from '../../actors/index.ts';
+import { nodeOfLocalVolume, holderPod, TEMPORARY_LABEL, type Stored } from '../../actors/index.ts';
 import { undo } from './storage-context.ts';
+import { asTemporary, whileRenewed } from '../client/temporary-objects.ts';
 import { waitFor } from '../client/waiting.ts';
 import { randomHex } from '../../runtime/index.ts';
 
@@ -27,6 +28,22 @@ type MountAction<T> = (mount: ClaimMount) => Promise<T>;
 /** Volumes may have to be provisioned, attached and checked first. */
 const MOUNT_TIMEOUT_MS = 180_000;
 const NO_RESOURCES = { cpu: '0', memory: '0' };
+
+/** A volume that cannot be provisioned or mounted says why only in Events. */
+async function lastWarning(
+  { api }: Client,
+  { namespace, name }: NamedClaim,
+  pod: Stored<'Pod'>,
+): Promise<string | undefined> {
+  const events = await api
+    .events(namespace)
+    .list({ query: { fieldSelector: 'type=Warning' } })
+    .catch(() => []);
+  const claim = await api.persistentVolumeClaims(namespace).find(name);
+  const about = (uid: string | undefined): string | undefined =>
+    events.findLast(({ involvedObject }) => involvedObject.uid === uid)?.message;
+  return (claim && about(claim.metadata.uid)) ?? about(pod.metadata.uid);
+}
 
 /** The pods that name the claim. */
 export async function podsWith(
@@ -47,7 +64,9 @@ export async function withMountedClaim<T>(
   act: MountAction<T>,
 ): Promise<T> {
   const { client } = context;
-  const users = (await podsWith(client, claim)).filter(isPodActive);
+  const active = (await podsWith(client, claim)).filter(isPodActive);
+  // The holder of another command ends with that command, or has outlived it.
+  const users = active.filter(({ metadata }) => metadata.labels?.[TEMPORARY_LABEL] === undefined);
   const running = users.filter(({ status }) => status?.phase === 'Running');
   // A lost machine may still have pods that are listed as running.
   const user = running.find((pod) => podProblem(pod) === undefined) ?? running[0];
@@ -63,7 +82,9 @@ export async function withMountedClaim<T>(
   const node = user?.spec?.nodeName ?? (await nodeOf(client, claim));
   const holder = await createHolder(client, claim, node);
   try {
-    return await untilMounted(context, claim, holder, act);
+    const renew = (patch: object): Promise<unknown> =>
+      client.api.pods(claim.namespace).patch(holder.metadata.name, patch);
+    return await whileRenewed(client.clock, renew, () => untilMounted(context, claim, holder, act));
   } finally {
     await undo(client, () =>
       client.api.pods(claim.namespace).deleteIfPresent(holder.metadata.name),
@@ -101,7 +122,9 @@ async function createHolder(
     companions,
   };
   const create = (resources: object): Promise<Stored<'Pod'>> =>
-    client.api.pods(namespace).create(holderPod({ ...holder, resources }), { isQuiet: true });
+    client.api
+      .pods(namespace)
+      .create(asTemporary(holderPod({ ...holder, resources }), 'holder'), { isQuiet: true });
   // Tries without resources first, since a LimitRange may refuse zero; then with zero, since a ResourceQuota may refuse
   // anything else.
   return create({}).catch((error: unknown) => {
@@ -142,6 +165,7 @@ async function untilMounted<T>(
   });
   if (last.type === 'done') return last.value;
   if (last.type === 'failed') throw last.error;
-  const why = podProblem(last.pod) ?? 'the pod has ended';
+  const why =
+    (await lastWarning(client, claim, last.pod)) ?? podProblem(last.pod) ?? 'the pod has ended';
   throw refused(`Claim ${claim.name} is not mounted for pod ${mount.pod}: ${why}`);
 }

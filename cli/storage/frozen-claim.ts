@@ -9,6 +9,9 @@ import type { PersistentVolumeClaimSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { OperationContext } from '../client/session.ts';
 import { type StorageContext, undo } from './storage-context.ts';
 import type { VolumeSnapshot } from '../client/api/storage-resources.ts';
+import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
+import { TEMPORARY_LABEL } from '../../actors/index.ts';
+import { asTemporary, whileRenewed } from '../client/temporary-objects.ts';
 import { randomHex } from '../../runtime/index.ts';
 
 const SNAPSHOT_TIMEOUT_MS = 120_000;
@@ -37,17 +40,50 @@ export async function withSnapshot<T>(
   const live = { namespace, name: claim.name, isReadOnly: true, volumeName: claim.spec.volumeName };
   if (resource === undefined) return act(live, false);
 
-  const claims = client.api.persistentVolumeClaims(namespace);
   const name = `skein-backup-${randomHex(client.random, 4)}`;
+  // If the command is killed, the zone deletes this Lease, and with it the snapshot and the claim.
+  const leases = client.api.leases(namespace);
+  const { metadata } = await leases.create(asTemporary({ metadata: { name } }, 'backup'));
+  const owner = { apiVersion: leases.apiVersion, kind: leases.kind, name, uid: metadata.uid };
+  const owned = { name, labels: { [TEMPORARY_LABEL]: 'backup' }, ownerReferences: [owner] };
+  try {
+    return await whileRenewed(
+      client.clock,
+      (patch) => leases.patch(name, patch),
+      () => readSnapshot(context, { claim, live, resource, metadata: owned }, act),
+    );
+  } finally {
+    await undo(client, () => leases.deleteIfPresent(name));
+  }
+}
+
+interface PlannedSnapshot {
+  readonly claim: SavedClaim;
+  readonly live: HeldClaim;
+  readonly resource: Resource;
+  /** Of the snapshot, and of the claim that begins with it. */
+  readonly metadata: ObjectMeta & { readonly name: string };
+}
+
+async function readSnapshot<T>(
+  context: StorageContext,
+  { claim, live, resource, metadata }: PlannedSnapshot,
+  act: (claim: HeldClaim, isFrozen: boolean) => Promise<T>,
+): Promise<T> {
+  const { client } = context;
+  const { namespace } = claim;
+  const { name } = metadata;
+  const snapshots = client.api.volumeSnapshots(namespace);
+  const claims = client.api.persistentVolumeClaims(namespace);
   await snapshots.create({
-    metadata: { name },
+    metadata,
     spec: { source: { persistentVolumeClaimName: claim.name } },
   });
   try {
     if (!(await isTaken(context, resource, namespace, name))) return await act(live, false);
     const { storageClassName, accessModes } = claim.spec;
     await claims.create({
-      metadata: { name },
+      metadata,
       spec: {
         storageClassName,
         accessModes,

@@ -25,6 +25,7 @@ import { waitFor } from '../client/waiting.ts';
 const POLL_INTERVAL_MS = 500;
 /** Workloads that have just restarted, and zones that have just got the namespace, report after a moment. */
 const SETTLE_MS = 5_000;
+const JOIN_TIMEOUT_MS = 90_000;
 
 export async function survivalOf(client: Client, { namespace, survive }: Goal): Promise<Survival> {
   const { status } = await client.api
@@ -39,6 +40,21 @@ export async function survivalOf(client: Client, { namespace, survive }: Goal): 
     });
   return status;
 }
+
+/** Machines and zones that have just joined get their votes, and report their storage, within a moment. */
+export const settledSurvival = (
+  context: OperationContext,
+  goal: Goal,
+  lacking: (survival: Survival) => readonly Gap[] = ({ prerequisites }) => prerequisites,
+): Promise<Survival> =>
+  waitFor(context.client, context.terminal.interrupted, () => survivalOf(context.client, goal), {
+    until: (survival) =>
+      lacking(survival).length === 0 ||
+      lacking(survival).some(({ isTemporary }) => isTemporary !== true),
+    timeoutMs: JOIN_TIMEOUT_MS,
+    intervalMs: POLL_INTERVAL_MS,
+    progress: (survival) => lacking(survival).map(({ why }) => `Waiting: ${why}`),
+  });
 
 export function refuseUnless(prerequisites: readonly Gap[], { namespace, survive }: Goal): void {
   if (prerequisites.length > 0)
@@ -186,7 +202,7 @@ export async function protectNamespace(
   timeoutMs: number,
 ): Promise<Protection> {
   const { client, terminal } = context;
-  const before = await survivalOf(client, goal);
+  const before = await settledSurvival(context, goal);
   refuseUnless(before.prerequisites, goal);
   await printPlan(context, goal, before);
   await adoptGoal(context, goal, before);

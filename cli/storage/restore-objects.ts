@@ -8,7 +8,8 @@ import { CommandFailure, EXIT, asFailure, refused } from '../shell/failure.ts';
 import type { NamedClaim } from './claim-pods.ts';
 import { type StorageContext, UNDO_TIMEOUT_MS } from './storage-context.ts';
 import { claimsBeside } from './claim-groups.ts';
-import { cleanUp } from '../client/waiting.ts';
+import type { OperationContext } from '../client/session.ts';
+import { cleanUp, waitFor } from '../client/waiting.ts';
 import { clientForClaim } from './volume-reports.ts';
 import { goodCopyText } from './claim-copies.ts';
 import { inZoneOfClaim } from './claim-zone.ts';
@@ -18,6 +19,7 @@ import { collectionOf } from '../client/any-kind.ts';
 
 const LEFT = 'already exists, left unchanged';
 const RESTORED = 'restored';
+const DELETION_TIMEOUT_MS = 15_000;
 
 export interface RestoreOptions {
   /** The path of the backup's file. */
@@ -48,7 +50,7 @@ export async function restoreObjects(
     try {
       outcome =
         claim === undefined
-          ? await restoreObject(client, resource, object, options, false)
+          ? await restoreObject(context, resource, object, options, false)
           : await restoreClaim(context, resource, object, claim, options);
       terminal.out(`${name} ${outcome}${isDryRun ? ' (dry run)' : ''}\n`);
     } catch (error) {
@@ -129,7 +131,13 @@ async function restoreClaim(
     ? context.client
     : await clientForClaim(context, claim.namespace, claim.name);
   // A pod that already waits for the claim must not start before it is filled.
-  return restoreObject(owner, resource, withPendingRestore(object as object), options, true);
+  return restoreObject(
+    { ...context, client: owner },
+    resource,
+    withPendingRestore(object as object),
+    options,
+    true,
+  );
 }
 
 /** Resolves with a sentence about the outcome. Not repeated after a lost response: the name may be another claim's by then. */
@@ -149,7 +157,7 @@ const restoreObject: typeof tryToRestore = (...args) =>
   });
 
 async function tryToRestore(
-  client: Client,
+  { client, terminal: { interrupted } }: OperationContext,
   resource: Resource,
   object: ApiObject,
   { isDryRun, overwrites }: RestoreOptions,
@@ -157,14 +165,17 @@ async function tryToRestore(
 ): Promise<string> {
   const { name = '', namespace = '' } = object.metadata ?? {};
   const { find, path } = collectionOf(client, resource, namespace);
-  const found = await find(name);
-  if (found?.metadata?.deletionTimestamp !== undefined) {
-    throw refused('it is still being deleted. Retry once it is gone.');
-  }
-  if (found !== undefined && !overwrites) return LEFT;
+  // An interrupted restore has just deleted the claim that it could not fill.
+  const found = await waitFor(client, interrupted, () => find(name), {
+    until: (present) => present?.metadata?.deletionTimestamp === undefined,
+    timeoutMs: isDryRun ? 0 : DELETION_TIMEOUT_MS,
+    timeoutText: () => 'it is still being deleted. Retry once it is gone.',
+  });
+  const isUnfilled = hasFiles && found !== undefined && isRestorePending(found as object);
+  if (found !== undefined && !overwrites && !isUnfilled) return LEFT;
   // An existing claim is not overwritten, since its volume cannot change.
   if (found !== undefined && hasFiles) {
-    if (!isRestorePending(found as object)) await refuseUsed(client, namespace, name);
+    if (!isUnfilled) await refuseUsed(client, namespace, name);
     return 'already exists, restoring its data';
   }
   if (!isDryRun && found === undefined) {

@@ -16,6 +16,7 @@ import { podsWith } from './claim-holder.ts';
 import { podProblem, hasPodEnded } from './claim-pods.ts';
 import { BUILT_IN_TAR_IMAGE, type Stored } from '../../actors/index.ts';
 import { UNDO_TIMEOUT_MS } from './storage-context.ts';
+import { asTemporary, whileRenewed } from '../client/temporary-objects.ts';
 import { cleanUp, waitFor } from '../client/waiting.ts';
 import { randomHex } from '../../runtime/index.ts';
 
@@ -125,7 +126,7 @@ async function createPod(target: TransferTarget, name: string): Promise<void> {
   const create = (resources: ResourceRequirements): Promise<unknown> =>
     target.client.api
       .pods(target.namespace)
-      .create(podOf(target, name, resources), { isQuiet: true });
+      .create(asTemporary(podOf(target, name, resources), 'transfer'), { isQuiet: true });
   const none = { cpu: '0', memory: '0' };
   await create({})
     .catch((error: unknown) => {
@@ -218,9 +219,15 @@ export async function withTransferPod<T>(
     );
   await createPod(target, name);
   try {
-    await untilRunning(target, name);
-    await checkAlone();
-    return await act({ name, run: runIn(target, name), checkAlone });
+    return await whileRenewed(
+      client.clock,
+      (patch) => pods.patch(name, patch),
+      async () => {
+        await untilRunning(target, name);
+        await checkAlone();
+        return act({ name, run: runIn(target, name), checkAlone });
+      },
+    );
   } finally {
     // If this fails, the pod ends by itself.
     await cleanUp(client, () => pods.delete(name), UNDO_TIMEOUT_MS).catch(() => undefined);

@@ -4,8 +4,7 @@ import type { MoveSpec, VolumeMoveObject } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { binaryBytesText } from '../output/amounts.ts';
 import { refused, unlessUnavailable } from '../shell/failure.ts';
-import type { Terminal } from '../shell/terminal.ts';
-import { volumeReports, clientForClaim } from './volume-reports.ts';
+import { clientForClaim } from './volume-reports.ts';
 import type { NamedClaim } from './claim-pods.ts';
 import type { OperationContext } from '../client/session.ts';
 import { type StorageContext, withOwnNotes } from './storage-context.ts';
@@ -131,24 +130,3 @@ export const movedText = (move: VolumeMoveObject): string =>
         `${name}: ${binaryBytesText(usedBytes)} moved to a ${storageClassName} volume on ${move.status.node}${pauseText(move)}\n`,
     )
     .join('');
-
-/** Moves the claims whose only data is on the machine, for a drain. Checks all moves before it starts the first. */
-export async function moveVolumesOff(
-  client: Client,
-  node: string,
-  terminal: Terminal,
-): Promise<void> {
-  const left = async (): Promise<readonly NamedClaim[]> =>
-    (await volumeReports(client, '')).flatMap(({ metadata, status }) =>
-      status.isLocal && status.machines.join() === node ? metadata : [],
-    );
-  for (const { namespace, name } of await left())
-    await startMove(client, namespace, { claims: [name] }, true);
-  // A move takes along the claims that are used together with its own.
-  for (let [next] = await left(); next !== undefined; [next] = await left()) {
-    const started = await startMove(client, next.namespace, { claims: [next.name] });
-    const move = await followMove({ client, terminal }, started);
-    terminal.out(movedText(move));
-    terminal.err(oldDataText(move));
-  }
-}

@@ -83,6 +83,19 @@ function lossRows(
   ];
 }
 
+/** After a failover, the former primary zone has the writes that no snapshot had taken elsewhere. */
+const unreplicatedText = (moves: readonly Move[], zone: string): string =>
+  moves
+    .filter(
+      ({ status: { takeover, primary } }) =>
+        primary !== zone && takeover?.from === zone && !takeover.isLossless,
+    )
+    .map(
+      ({ metadata: { name } }) =>
+        `The volumes of ${name} have failed over from ${zone}. Their last writes before that exist only there, and are lost with it: \`skein move ${name}\` shows the interval.\n`,
+    )
+    .join('');
+
 const recoveryText = (bypassed: readonly string[]): string =>
   'The other voting zones have no majority, so this zone continues with its own vote.\n' +
   bypassed
@@ -96,12 +109,15 @@ async function confirmLoss(
   terminal: Terminal,
   { zone, isConfirmed }: ZoneLossOptions,
   rows: readonly (readonly string[])[],
-  recovery: string,
+  { recovery, unreplicated }: Readonly<Record<'recovery' | 'unreplicated', string>>,
 ): Promise<void> {
   terminal.err(
-    (rows.length === 0
+    (rows.length + unreplicated.length === 0
       ? `No claim of a spread namespace loses data with ${zone}.\n`
-      : formatTable([['CLAIM', 'LOSES'], ...rows])) +
+      : rows.length === 0
+        ? ''
+        : formatTable([['CLAIM', 'LOSES'], ...rows])) +
+      unreplicated +
       recovery +
       `Namespaces that are not spread to this zone are unknown here. Those that only ${zone} had are lost.\n` +
       `${zone} will be removed from the federation. Make sure that its machines are off: a zone that is only cut off goes on by itself.\n`,
@@ -197,12 +213,10 @@ export async function giveUpZone(
   const voters = zones.filter(({ status }) => status.votes);
   const needsRecovery = voters.filter((other) => !isSilent(other)).length <= voters.length / 2;
   const bypassed = voters.filter((other) => isSilent(other) && other !== lost).map(nameOf);
-  await confirmLoss(
-    terminal,
-    options,
-    lossRows(failovers, await forecast()),
-    needsRecovery ? recoveryText(bypassed) : '',
-  );
+  await confirmLoss(terminal, options, lossRows(failovers, await forecast()), {
+    recovery: needsRecovery ? recoveryText(bypassed) : '',
+    unreplicated: unreplicatedText(moves, zone),
+  });
 
   if (needsRecovery) await client.api.zoneChanges.create({ spec: { recover: true } });
   const started = await Promise.all(

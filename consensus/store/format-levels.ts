@@ -108,6 +108,8 @@ export const LEVELS = [
     brings: {
       'deletion-records':
         'The zone records deletions in spread namespaces, and other zones delete only what it has recorded.',
+      'maintenance-records':
+        'A duty carries out drains, reboots and removals, and a ReplicaSet replaces a marked pod before it stops.',
       'late-writer-marks':
         'A pod that is older than its claim becomes a single writer when it is scheduled.',
     },

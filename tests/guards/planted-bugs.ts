@@ -81,7 +81,11 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   'a rollout stops old pods': [
     ['actors/zone/replication/deployment/rolling-update', 'budget.desired - budget.maxUnavailable', '0', 'actors/zone/replication/rolling-update'],
   ],
+  'a temporary pod or Lease is deleted': [
+    ['actors/zone/replication/garbage-collection/temporary-collector', '|| !isTemporary(object)', '', 'actors/zone/replication/garbage-collection/temporary-collector'],
+  ],
   'a running Job is deleted': [
+    ['actors/zone/replication/cron-job/cron-job-controller', '&& restartCount === 0', '', 'actors/zone/replication/cron-job/cron-job-controller'],
     ['actors/zone/replication/cron-job/cron-job-controller', "concurrencyPolicy === 'Replace' &&", '', 'actors/zone/replication/cron-job/cron-job-controller'],
   ],
   'replicas stop in a zone': [
@@ -269,7 +273,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['cli/compose/deploy/removal', '|| foreign.includes(JSON.stringify(image))', '', 'cli/compose/versions'],
   ],
   'a running version of a Compose service is deleted': [
-    ['cli/compose/deploy/rollout', 'ending.length > 0 || (before === undefined && runsAlone(service.workload))', 'false', 'cli/compose/versions'],
+    ['cli/compose/deploy/rollout', 'ending.length > 0 || (before === undefined && runsAlone(service.workload))', 'false', 'cli/compose/successors'],
   ],
   'a peer deletes its Raft log': [
     ['actors/peer/light-peers/peer-role', 'if (left)', 'if (true)', 'actors/peer/light-peers/peer-role'],

@@ -6,7 +6,7 @@
 //                        |  ^
 //                 freeze |  | resume
 
-import { evictThrough, leaveZone } from '../../actors/peer/leaving.ts';
+import { leaveZone } from '../../actors/peer/leaving.ts';
 import { startPeer, type Peer } from '../../actors/peer/peer.ts';
 import { federationResources } from '../../actors/peer/host/federation-resources.ts';
 import type { PeerTimeouts } from '../../actors/peer/peer-options.ts';
@@ -350,7 +350,7 @@ export function createCluster(options: ClusterOptions): Cluster {
       answered(failed(new SkeinError('timeout', 'no answer'))),
     );
     host.schedule(0, () => {
-      void leaveZone(name, peer, evictThrough(peer.gateway, name), host.clock).then(answered);
+      void leaveZone(name, peer, peer.gateway, host.clock).then(answered);
     });
   };
 

@@ -27,5 +27,11 @@ export function refusalOf(client: ZoneClient, answer: ZoneAnswer): StatusError {
 }
 
 /** The error if no zone has succeeded. */
-export const firstRefusal = (client: ZoneClient, answers: readonly ZoneAnswer[]): StatusError =>
-  refusalOf(client, answers.find(({ zone }) => zone === client.view.self) ?? answers[0]!);
+export function firstRefusal(client: ZoneClient, answers: readonly ZoneAnswer[]): StatusError {
+  const first = answers.find(({ zone }) => zone === client.view.self) ?? answers[0];
+  return first === undefined
+    ? unavailable(
+        `zone ${client.view.self} was removed from the federation: ask one of the other zones`,
+      )
+    : refusalOf(client, first);
+}

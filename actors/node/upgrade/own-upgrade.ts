@@ -1,4 +1,4 @@
-// A peer's part in maintenance: it reports on the zone's plan, installs the release in its turn, and reboots on request.
+// A peer's part in an upgrade: it reports on the zone's plan, and installs the release in its turn.
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
@@ -15,7 +15,6 @@ import {
 import {
   planRecord,
   progressRecord,
-  rebootRecord,
   reportOf,
   type PlannedRelease,
   type RolloutPlan,
@@ -189,20 +188,3 @@ export function ownUpgradeLoop(deps: OwnUpgradeDependencies): LoopDefinition {
     },
   };
 }
-
-export const ownRebootLoop = ({
-  store,
-  mesh,
-  machine,
-}: OwnUpgradeDependencies): LoopDefinition => ({
-  watch: ({ wake }) => [rebootRecord.watch(store, wake)],
-  step: async ({ log }) => {
-    const { peer, boot, by } = rebootRecord.read(store.view) ?? {};
-    if (peer !== mesh.self || boot !== machine.boot || machine.rebootRefusal !== undefined)
-      return undefined;
-    log.info('rebooting this machine', { by: by! });
-    const asked = await machine.reboot();
-    if (!asked.ok) log.error('failed to reboot this machine', { why: asked.error.message });
-    return undefined;
-  },
-});

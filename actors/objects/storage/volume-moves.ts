@@ -44,6 +44,8 @@ const moveSchema = z.object({
   /** What the move waits for, or why it has failed. */
   problem: z.object({ why: z.string(), sinceMs: z.number() }).optional(),
   isCancelled: z.boolean().optional(),
+  /** The user who has started it. */
+  by: z.string().optional(),
 });
 export type VolumeMove = RecordValue<typeof moveSchema>;
 

@@ -2,6 +2,7 @@
 
 import { jobOf } from '../../kinds/batch/batch-options.ts';
 import type { KindId, Stored } from '../../kinds/kinds.ts';
+import { isTemporary } from '../../kinds/meta/temporary-objects.ts';
 import { isPodHolding, isPodTerminal, isSuperseded } from '../../kinds/pod/pod-status.ts';
 
 type Pod = Stored<'Pod'>;
@@ -11,6 +12,7 @@ const POD_MARKS = {
   ended: isPodTerminal,
   /** Has no node, has ended, or was superseded by a replacement. */
   unplaced: (pod) => !isPodHolding(pod) || isSuperseded(pod),
+  temporary: isTemporary,
   job: (pod) => jobOf(pod) !== undefined,
   finalizers: ({ metadata }) => (metadata.finalizers ?? []).length > 0,
   priority: ({ spec }) => (spec?.priority ?? 0) !== 0,

@@ -1,7 +1,7 @@
 // The records and gossiped facts of maintenance that the zone carries out on its machines: upgrades and reboots.
 
 import { z } from 'zod';
-import { defineRecord, type RecordValue } from '../../../consensus/index.ts';
+import { defineRecord, type RecordValue, type StoreView } from '../../../consensus/index.ts';
 import type { Member } from '../../../mesh/index.ts';
 import { isDigest } from '../images/engine-content.ts';
 
@@ -61,8 +61,27 @@ export const progressRecord = defineRecord('/skein/maintenance/upgrade/progress'
 /** One record for the zone, so that one machine reboots at a time. The peer reboots while it is in that boot. */
 export const rebootRecord = defineRecord(
   '/skein/maintenance/reboot',
-  z.object({ peer: z.string(), boot: z.string(), by: z.string() }),
+  z.object({
+    peer: z.string(),
+    /** Empty after a failure, so that no release acts on the request again. */
+    boot: z.string(),
+    by: z.string(),
+    /** When the request expires. Absent in those of releases up to 0.4.0. */
+    untilMs: z.number().optional(),
+    /** Why the machine has not rebooted. Written by its peer. */
+    failure: z.string().optional(),
+  }),
 );
+
+/** Longer than the shutdown of a machine. */
+export const REBOOT_TIMEOUT_MS = 300_000;
+
+/** Whether peers are installing a release now. */
+export function isUpgrading(records: Pick<StoreView, 'get'>): boolean {
+  const progress = progressRecord.read(records);
+  const isPlanned = progress !== undefined && progress.id === planRecord.read(records)?.id;
+  return isPlanned && progress.stopped === undefined && progress.batch.length > 0;
+}
 
 const reportSchema = z.object({
   id: z.string(),

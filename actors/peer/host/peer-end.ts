@@ -1,7 +1,7 @@
 // The end of a peer on a real machine: by a failure, by the end of its membership, or because it left.
 
 import { SkeinError, failed } from '../../../runtime/index.ts';
-import { evictThrough, leaveZone } from '../leaving.ts';
+import { leaveZone } from '../leaving.ts';
 import type { PeerParts } from '../../resources/peer-parts.ts';
 import type { Peer } from '../peer.ts';
 import type { Prepared } from './host-preparation.ts';
@@ -54,7 +54,7 @@ export function createPeerEnd({ options, clock, credentials, crashRecord }: Prep
       return failed(new SkeinError('unavailable', sentence));
     }
     membership.isLeaving = true;
-    const left = await leaveZone(name, deps, evictThrough(api, name), clock, leavesData);
+    const left = await leaveZone(name, deps, api, clock, leavesData);
     membership.isLeaving = left.ok;
     if (!left.ok) return left;
     await credentials.end();

@@ -2,7 +2,8 @@
 
 import { spawnLoop } from '../../../runtime/index.ts';
 import type { MachineMaintenance } from '../../node/upgrade/machine-maintenance.ts';
-import { ownRebootLoop, ownUpgradeLoop, serveReleases } from '../../node/upgrade/own-upgrade.ts';
+import { ownRebootLoop } from '../../node/upgrade/own-reboot.ts';
+import { ownUpgradeLoop, serveReleases } from '../../node/upgrade/own-upgrade.ts';
 import { membersIn } from '../../resources/health/doctor-dependencies.ts';
 import { maintenanceResources } from '../../resources/upgrade/maintenance-resources.ts';
 import { upgrades } from '../../resources/upgrade/upgrade-resource.ts';

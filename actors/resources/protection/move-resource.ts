@@ -95,7 +95,7 @@ export function volumeMoves({
     if (!planned.ok) return Promise.resolve(planned);
     return write(
       `${request.namespace}/${planned.value.claims[0]!.name}`,
-      { ...planned.value, phase: 'measuring', sinceMs: clock.wallMs() },
+      { ...planned.value, phase: 'measuring', sinceMs: clock.wallMs(), by: request.user.name },
       request,
     );
   };

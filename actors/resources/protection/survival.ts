@@ -102,13 +102,20 @@ function machinePrerequisites(
     voters.every(({ name }) => keepsQuorum(facts, name)) ||
     (!needsClass && spreadOf(records, namespace) !== undefined);
   const alive = voters.filter(({ isAlive }) => isAlive).length;
+  const isJoining = alive === voters.length && nodes.length >= 3;
+  const isUnreported = lacking.some(
+    ({ metadata }) => metadata.annotations?.[REPLICAS_MISSING_KEY] === undefined,
+  );
   return [
     ...(hasMargin
       ? []
       : [
           {
             why: `this zone has ${alive} ${alive === 1 ? 'voter' : 'voters'} up, and loses its quorum with one machine`,
-            remedy: NO_QUORUM.remedy,
+            remedy: isJoining
+              ? 'wait until the machines that have joined vote too'
+              : NO_QUORUM.remedy,
+            ...(isJoining && { isTemporary: true }),
           },
         ]),
     ...(needsClass && nodes.length - lacking.length < 2
@@ -116,6 +123,7 @@ function machinePrerequisites(
           {
             why: `a replicated volume needs two machines with DRBD, and there ${nodes.length - lacking.length === 1 ? 'is one' : 'are none'}`,
             remedy: reasons.join('; ') || 'add a machine',
+            ...(isUnreported && { isTemporary: true }),
           },
         ]
       : []),
@@ -145,6 +153,19 @@ function zonePrerequisites(
     primaryOf(records, namespace) !== undefined;
   const up = voters.filter((zone) => !isZoneLost(records, zone));
   const lost = voters.find((zone) => !up.includes(zone));
+  if (
+    hasData &&
+    lost === undefined &&
+    voters.length < 3 &&
+    Object.keys(zones).filter((zone) => !isZoneLost(records, zone)).length >= 3
+  )
+    return [
+      {
+        why: 'volumes fail over by the vote of three zones, and the newest do not vote yet',
+        remedy: 'wait a minute',
+        isTemporary: true,
+      },
+    ];
   if (hasData && up.length - 1 <= voters.length / 2)
     return [
       {

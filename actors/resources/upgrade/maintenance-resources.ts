@@ -15,6 +15,8 @@ import type { User } from '../../api/request/api-request.ts';
 import type { MachineMaintenance } from '../../node/upgrade/machine-maintenance.ts';
 import {
   bootOf,
+  isUpgrading,
+  REBOOT_TIMEOUT_MS,
   planRecord,
   rebootRecord,
   REBOOTS,
@@ -23,7 +25,9 @@ import {
   type RolloutPlan,
   type UpgradeReport,
 } from '../../objects/upgrade/maintenance.ts';
+import type { RebootStatus } from '../../objects/maintenance/maintenance-facts.ts';
 import {
+  awaitedWork,
   awaitedZone,
   maintainedPeers,
   progressOf,
@@ -70,13 +74,7 @@ export interface RolloutObject {
 /** An object of kind Reboot in skein.dev/v1. */
 export interface RebootObject {
   readonly metadata: { readonly name: string };
-  readonly status: {
-    readonly isAlive: boolean;
-    /** Changes with each boot. */
-    readonly boot?: string | undefined;
-    /** Why the machine may not be rebooted now. */
-    readonly obstacle?: string | undefined;
-  };
+  readonly status: RebootStatus;
 }
 
 /** Undefined if the user may start maintenance. */
@@ -164,7 +162,9 @@ function rolloutOf(deps: MaintenanceDependencies, plan: RolloutPlan): RolloutObj
       message:
         (awaited && `zone ${awaited} goes first`) ??
         stopped ??
-        (batch.length === 0 && next !== undefined ? quorumObstacle(next, peers) : undefined),
+        (batch.length === 0 && next !== undefined
+          ? (quorumObstacle(next, peers) ?? awaitedWork(deps.store.view))
+          : undefined),
       peers: inTurn(peers).map(
         ({ id: peer, name, isAlive, report }): RolloutObject['status']['peers'][number] => ({
           name,
@@ -243,29 +243,28 @@ const rollouts = (deps: MaintenanceDependencies): ExtraResource => ({
 function rebootObjects(
   deps: MaintenanceDependencies,
 ): readonly (RebootObject & { readonly id: string })[] {
-  const { store, mesh } = deps;
+  const { store, mesh, clock } = deps;
   const last = rebootRecord.read(store.view);
   const isRebooting = (id: string): boolean =>
-    last?.peer === id && bootOf(mesh.member(id))?.id === last.boot;
+    last?.peer === id &&
+    bootOf(mesh.member(id))?.id === last.boot &&
+    clock.wallMs() < (last.untilMs ?? Infinity);
   const peers = maintainedPeers(deps).map((peer) => ({
     ...peer,
     isAlive: peer.isAlive && !isRebooting(peer.id),
   }));
-  const plan = planRecord.read(store.view);
-  const progress = plan && progressOf(deps, plan);
-  const isUpgrading =
-    progress !== undefined && progress.stopped === undefined && progress.batch.length > 0;
   return inTurn(peers).map((peer) => {
     const { id, name, isAlive } = peer;
     const boot = bootOf(mesh.member(id));
     const obstacle = !isAlive
       ? 'it is unreachable, or is rebooting'
-      : isUpgrading
+      : isUpgrading(store.view)
         ? 'an upgrade is running'
         : boot === undefined
           ? 'its peer cannot reboot it'
           : (boot.refusal ?? quorumObstacle(peer, peers));
-    return { id, metadata: { name }, status: { isAlive, boot: boot?.id, obstacle } };
+    const failure = last?.peer === id ? last.failure : undefined;
+    return { id, metadata: { name }, status: { isAlive, boot: boot?.id, obstacle, failure } };
   });
 }
 
@@ -274,8 +273,8 @@ const reboots = (deps: MaintenanceDependencies): ExtraResource => ({
   singular: 'reboot',
   kind: 'Reboot',
   description:
-    'A list says for each peer whether its machine may be rebooted now. A create reboots the machine `metadata.name` at once, unless the zone would lose its quorum. `skein machines reboot` also moves the pods first.',
-  verbs: ['list', 'create'],
+    'A list says for each peer whether its machine may be rebooted now. A create reboots the machine `metadata.name` at once, unless the zone would lose its quorum. The request expires after five minutes, and a delete withdraws it. A Maintenance also moves the pods first.',
+  verbs: ['list', 'create', 'delete'],
   handler: async (request) => {
     const refusal = refusalFor(deps, request);
     if (refusal !== undefined) return refusal;
@@ -288,13 +287,22 @@ const reboots = (deps: MaintenanceDependencies): ExtraResource => ({
     });
     if (request.verb === 'list')
       return reply({ kind: 'RebootList', apiVersion, metadata: {}, items: all.map(shown) });
-    const { name } = Object(request.body['metadata']) as { readonly name?: unknown };
+    const { name = request.name } = Object(request.body['metadata']) as { readonly name?: unknown };
     const found = all.find(({ metadata }) => metadata.name === name);
     if (found === undefined) return refuse('not-found', `no peer is named ${JSON.stringify(name)}`);
+    if (request.verb === 'delete') {
+      const isAsked = rebootRecord.read(deps.store.view)?.peer === found.id;
+      const removal = [{ type: 'delete', key: rebootRecord.key } as const];
+      const withdrawn = isAsked
+        ? await writeRecords(deps.store, removal, request.behalf, 'the reboot')
+        : undefined;
+      return withdrawn?.ok === false ? withdrawn : reply(shown(found));
+    }
     const { obstacle, boot } = found.status;
     if (obstacle !== undefined)
       return conflict(`${found.metadata.name} cannot be rebooted: ${obstacle}`);
-    const put = rebootRecord.put({ peer: found.id, boot: boot!, by: request.user.name });
+    const untilMs = deps.clock.wallMs() + REBOOT_TIMEOUT_MS;
+    const put = rebootRecord.put({ peer: found.id, boot: boot!, by: request.user.name, untilMs });
     const written = await writeRecords(deps.store, [put], request.behalf, 'the reboot');
     return written.ok ? reply(shown(found)) : written;
   },

@@ -30,6 +30,7 @@ import { finishedPodCollector } from './garbage-collection/finished-pod-collecto
 import { namespaceCollector } from './garbage-collection/namespace-collector.ts';
 import { ownerCollector } from './garbage-collection/owner-collector.ts';
 import { signingRequestCollector } from './garbage-collection/signing-request-collector.ts';
+import { temporaryCollectorDuty } from './garbage-collection/temporary-collector.ts';
 import { jobController } from './job/job-controller.ts';
 import { evictionController } from './node-lifecycle/eviction-controller.ts';
 import { idleFieldNotes } from './idle-field-events.ts';
@@ -92,6 +93,7 @@ export function replicationDuties(
     ...controllers.map((controller) => controllerDuty(controller, objects)),
     // A peer of release 0.2.0 would route the DNS address like any Service, and so refuse all queries.
     { ...controllerDuty(dnsServiceController(store.view), objects), levelFeature: 'cluster-dns' },
+    temporaryCollectorDuty(objects),
     autoscalerDuty(objects, usage, store.view, metrics),
   ];
 }

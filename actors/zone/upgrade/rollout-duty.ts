@@ -1,11 +1,22 @@
 // The duty that gives peers their turns in a rolling upgrade, and the rules for who may write the records of maintenance.
 
-import type { Store } from '../../../consensus/index.ts';
+import { noWritesAfter, type Store, type StoreView } from '../../../consensus/index.ts';
 import type { FederationLinks, Mesh } from '../../../mesh/index.ts';
 import type { LoopDefinition } from '../../../runtime/index.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
+import {
+  hasTurn,
+  maintenanceRecords,
+  maintenanceTitle,
+  openMaintenances,
+} from '../../objects/maintenance/maintenance-record.ts';
+import { hasEnded, moveRecords } from '../../objects/storage/volume-moves.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
-import type { RecordRule } from '../../objects/store/proposed-writes.ts';
+import type {
+  ProposedRecord,
+  ProposedWrites,
+  RecordRule,
+} from '../../objects/store/proposed-writes.ts';
 import {
   planRecord,
   progressRecord,
@@ -64,6 +75,14 @@ export function awaitedZone(
   return earlier?.report?.upgraded === after.id ? undefined : after.zone;
 }
 
+/** The maintenance or the move of a volume that must end before further peers restart. */
+export function awaitedWork(records: StoreView): string | undefined {
+  const maintenance = openMaintenances(records).find(hasTurn);
+  if (maintenance !== undefined) return `the ${maintenanceTitle(maintenance.spec)} goes first`;
+  const [claim] = [...moveRecords.list(records)].find(([, move]) => !hasEnded(move)) ?? [];
+  return claim && `the move of claim ${claim} goes first`;
+}
+
 const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition => ({
   watch: ({ debounce }) => [
     planRecord.watch(sources.store, () => debounce(SETTLE_MS)),
@@ -82,15 +101,23 @@ const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition =>
     // A new report of another zone causes no event.
     if (awaitedZone(sources, plan) !== undefined) return RETRY_MS;
     const before = progressOf(sources, plan);
-    const next = nextProgress(before, maintainedPeers(sources, plan), clock.wallMs());
+    const wanted = nextProgress(before, maintainedPeers(sources, plan), clock.wallMs());
+    const isNewBatch = wanted.batch.some((peer) => !before.batch.includes(peer));
+    const mustWait = isNewBatch && awaitedWork(store.view) !== undefined;
+    if (mustWait && before.batch.length === 0) return RETRY_MS;
+    const next = mustWait ? { ...before, batch: [], sinceMs: wanted.sinceMs } : wanted;
     if (next !== before) {
       const { compare, success } = progressRecord.swap(store.view, next);
+      const quiet = isNewBatch
+        ? [noWritesAfter(maintenanceRecords.prefix, store.view.revision())]
+        : [];
       const written = await store.transact(
-        { compare: [...compare, lockCompare(lock)], success },
+        { compare: [...compare, ...quiet, lockCompare(lock)], success },
         inNameOf({ type: 'duty', duty: DUTY }),
       );
       if (!written.ok || !written.value.succeeded) return RETRY_MS;
     }
+    if (mustWait) return RETRY_MS;
     const isTimed = next.batch.length > 0 && next.stopped === undefined;
     return isTimed
       ? Math.max(RETRY_MS, next.sinceMs + TURN_TIMEOUT_MS - clock.wallMs())
@@ -110,6 +137,16 @@ export const rolloutDuty = (sources: RolloutSources): DutyDefinition => ({
   spawn: loopWork(DUTY, (lock) => rolloutLoop(sources, lock)),
 });
 
+/** A peer reports that its own machine did not reboot. */
+function isRebootFailure(
+  { before, value }: ProposedRecord,
+  { behalf, peer }: ProposedWrites,
+): boolean {
+  const old = before && rebootRecord.decode(before);
+  const next = rebootRecord.parse(value ?? '');
+  return behalf === undefined && old?.peer === peer && next?.boot === '' && next.peer === peer;
+}
+
 /** Whoever chooses the executable is root on every machine, so a role for the resource alone is not enough. */
 export const maintenanceRules = (
   isAdministrator: (user: Requester) => boolean,
@@ -121,10 +158,16 @@ export const maintenanceRules = (
     ] as const
   ).map(([prefix, resource]): RecordRule => ({
     prefix,
-    refuse: (_record, { behalf }) =>
-      behalf?.type === 'user' && behalf.action.resource === resource && isAdministrator(behalf.user)
+    refuse: (record, writes) => {
+      const { behalf } = writes;
+      const isRequest =
+        behalf?.type === 'user' &&
+        behalf.action.resource === resource &&
+        isAdministrator(behalf.user);
+      return isRequest || (resource === REBOOTS && isRebootFailure(record, writes))
         ? undefined
-        : 'only a cluster administrator may upgrade or reboot machines',
+        : 'only a cluster administrator may upgrade or reboot machines';
+    },
   })),
   {
     prefix: progressRecord.key,

@@ -58,9 +58,8 @@ async function endLogin(
     await revoke({ client, terminal }, 'logins', 'current');
   } catch (error) {
     // The login has ended already, or belongs to another zone.
-    const { status, message } = asFailure(error);
-    if (status?.code !== 401 && !(isOneOfSeveral && message.includes('belongs to zone')))
-      throw error;
+    const code = asFailure(error).status?.code;
+    if (code !== 401 && !(isOneOfSeveral && code === 400)) throw error;
   } finally {
     client.close();
   }

@@ -1,9 +1,11 @@
 // The API resources for the maintenance of machines, upgrades and scheduling settings.
 
-import type { DeleteOptions } from 'kubernetes-types/meta/v1.d.ts';
-import { createCollection, skeinCollection, type SendJson } from './collection.ts';
+import { skeinCollection, type SendJson } from './collection.ts';
 import type {
   EvictionPolicyObject,
+  MaintenanceObject,
+  MaintenanceSpec,
+  OperationObject,
   RebalanceObject,
   RebootObject,
   ReleaseChunk,
@@ -16,11 +18,16 @@ import type {
 export const CURRENT_ROLLOUT = 'current';
 
 export const machineResources = (send: SendJson) => ({
-  leaves: skeinCollection<unknown, { readonly spec: { readonly leaveData: boolean } }>(
+  leaves: skeinCollection<
+    unknown,
+    { readonly metadata: { readonly name: string }; readonly spec: { readonly leaveData: boolean } }
+  >(send, 'Leave', 'leaves'),
+  maintenances: skeinCollection<MaintenanceObject, { readonly spec: MaintenanceSpec }>(
     send,
-    'Leave',
-    'leaves',
+    'Maintenance',
+    'maintenances',
   ),
+  operations: skeinCollection<OperationObject>(send, 'Operation', 'operations'),
   reboots: skeinCollection<RebootObject>(send, 'Reboot', 'reboots'),
   upgrades: skeinCollection<UpgradeObject>(send, 'Upgrade', 'upgrades'),
   upgradeRollouts: skeinCollection<RolloutObject, { readonly spec: object }>(
@@ -39,25 +46,4 @@ export const machineResources = (send: SendJson) => ({
     'evictionpolicies',
   ),
   rebalances: skeinCollection<RebalanceObject>(send, 'Rebalance', 'rebalances'),
-  /** Throws 429 while a disruption budget forbids the eviction. */
-  evictPod: (
-    { namespace, name }: { readonly namespace: string; readonly name: string },
-    deleteOptions: DeleteOptions,
-  ): Promise<unknown> => {
-    const pods = createCollection(
-      send,
-      { apiVersion: 'v1', kind: 'Pod', plural: 'pods' },
-      namespace,
-    );
-    return send({
-      method: 'POST',
-      path: pods.path(name, { subresource: 'eviction' }),
-      body: {
-        apiVersion: 'policy/v1',
-        kind: 'Eviction',
-        metadata: { name, namespace },
-        deleteOptions,
-      },
-    });
-  },
 });

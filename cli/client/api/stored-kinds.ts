@@ -30,6 +30,7 @@ export function storedKinds(send: SendJson) {
     daemonSets: kindAt('apps/v1', 'DaemonSet', 'daemonsets'),
     jobs: kindAt('batch/v1', 'Job', 'jobs'),
     cronJobs: kindAt('batch/v1', 'CronJob', 'cronjobs'),
+    leases: kindAt('coordination.k8s.io/v1', 'Lease', 'leases'),
     ingresses: kindAt('networking.k8s.io/v1', 'Ingress', 'ingresses'),
     ingressClasses: kindAt('networking.k8s.io/v1', 'IngressClass', 'ingressclasses')(''),
     endpointSlices: kindAt('discovery.k8s.io/v1', 'EndpointSlice', 'endpointslices'),

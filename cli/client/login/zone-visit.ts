@@ -1,7 +1,12 @@
 // Asks a zone for its directory, at whichever of its addresses responds first.
 
 import type { CurrentLogin } from '../../../actors/index.ts';
-import { asFailure, type CommandFailure, unreachablePeer } from '../../shell/failure.ts';
+import {
+  asFailure,
+  type CommandFailure,
+  UnreachablePeer,
+  unreachablePeer,
+} from '../../shell/failure.ts';
 import { withApi, type Client } from '../client.ts';
 import type { PeerAccess } from '../kubeconfig/kubeconfig.ts';
 
@@ -48,9 +53,8 @@ const noResponse = (failures: readonly CommandFailure[]): CommandFailure =>
           'If the cluster has other machines now, name one with --peer HOST.',
       );
 
-/** `NAME (URL): reason` */
-export const troubleOf = ({ message }: CommandFailure): string =>
-  /^Cannot reach (.*)\. Is the peer running/s.exec(message)?.[1] ?? message;
+export const troubleOf = (failure: CommandFailure): string =>
+  failure instanceof UnreachablePeer ? failure.trouble : failure.message;
 
 /** Resolves with a failure if no address responds. */
 export function visitZone(
@@ -62,7 +66,8 @@ export function visitZone(
   const ended = new AbortController();
   const failures = new Map<number, CommandFailure>();
   let best: ZoneVisit | undefined;
-  let [started, settled] = [0, 0];
+  let started = 0;
+  let settled = 0;
   return new Promise((resolve) => {
     const finish = (): void => {
       timer.cancel();

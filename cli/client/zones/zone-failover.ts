@@ -57,8 +57,9 @@ export async function firstReachable(
   return undefined;
 }
 
-/** The resources that mean the same in every zone. */
-const FEDERATION_WIDE = /^\/apis\/skein\.dev\/v1\/(zonechanges|moves|evacuations|imagehandovers)\b/;
+/** The resources that mean the same in every zone, and images, which zones fetch from each other. */
+const FEDERATION_WIDE =
+  /^\/apis\/skein\.dev\/v1\/(zonechanges|moves|evacuations|imagehandovers|loadedimages)\b/;
 
 /** The namespace that a request's path is in, or names. */
 export function namespaceIn(path: string): string | undefined {

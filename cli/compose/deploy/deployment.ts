@@ -13,7 +13,8 @@ import { checkPorts } from './port-check.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { removeObsolete } from './removal.ts';
 import { rerunServices } from './reruns.ts';
-import { rollOut, type Rollout } from './rollout.ts';
+import { rollOut } from './rollout.ts';
+import type { Rollout } from './rollout-state.ts';
 import { recordVersion } from './versions.ts';
 import { manifestsOf, objectsOfService } from '../translate/translate.ts';
 
@@ -68,7 +69,7 @@ export async function showPlan(
 
 /**
  * In a spread namespace, a former home zone may still replay a `compose down` that it accepted while it was cut off.
- * The home zone refuses that for the objects that were applied since.
+ * The home zone refuses that for the objects that a user has written since, also without a change.
  */
 async function confirmUnchanged({ objects, app, plan }: Rollout): Promise<void> {
   const wanted = [...app.claims, ...app.services.flatMap(objectsOfService)];
@@ -77,7 +78,7 @@ async function confirmUnchanged({ objects, app, plan }: Rollout): Promise<void> 
   const placement = await objects.get('Placement', 'placement').catch((error: unknown) => {
     if (!isForbidden(error)) throw error;
   });
-  if (placement !== undefined) for (const object of unchanged) await objects.apply(object);
+  if (placement !== undefined) for (const object of unchanged) await objects.patch(object, {});
 }
 
 /** Throws if a service fails. `summary` describes the version in the project's history. */

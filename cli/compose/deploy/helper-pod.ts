@@ -11,6 +11,7 @@ import type { AppService, KubeObject } from '../translate/context.ts';
 import { compact } from '../translate/names.ts';
 import { templateOf } from '../translate/workload.ts';
 import type { ProjectObjects } from './project-objects.ts';
+import { asTemporary, whileRenewed } from '../../client/temporary-objects.ts';
 import { waitFor } from '../../client/waiting.ts';
 import { randomHex } from '../../../runtime/index.ts';
 
@@ -38,7 +39,10 @@ export function helperPod(
     imagePullSecrets,
     ...pod,
   });
-  return { apiVersion: 'v1', kind: 'Pod', metadata: { name: `${name}-${purpose}` }, spec };
+  return asTemporary(
+    { apiVersion: 'v1', kind: 'Pod', metadata: { name: `${name}-${purpose}` }, spec },
+    purpose,
+  );
 }
 
 export type HelperOutcome =
@@ -75,7 +79,13 @@ async function inZoneOfMachine(objects: ProjectObjects, pod: KubeObject): Promis
   );
   const zone = neighbour?.metadata?.annotations?.[ZONE_ANNOTATION];
   if (zone === undefined) return pod;
-  return { ...pod, metadata: { ...pod.metadata, annotations: { [ZONE_ANNOTATION]: zone } } };
+  return {
+    ...pod,
+    metadata: {
+      ...pod.metadata,
+      annotations: { ...pod.metadata.annotations, [ZONE_ANNOTATION]: zone },
+    },
+  };
 }
 
 /** Creates the pod, waits for its outcome, lets `read` see the pod, and deletes it. Rejects when the signal aborts. */
@@ -100,11 +110,14 @@ export async function runHelperPod(
   };
   const until = ({ outcome }: { readonly outcome: unknown }): boolean => outcome !== undefined;
   await objects.create(await inZoneOfMachine(objects, pod));
-  try {
+  const follow = async (): Promise<HelperOutcome> => {
     const initial = await waitFor(client, signal, check, { until, ...FIRST_POLLS });
     const { found, outcome } = await waitFor(client, signal, check, { until, initial });
     if (found !== undefined) await read?.(found);
     return outcome as HelperOutcome;
+  };
+  try {
+    return await whileRenewed(client.clock, (patch) => objects.patch(pod, patch), follow);
   } finally {
     await objects.remove(pod);
   }

@@ -3,12 +3,15 @@
 import type { KubeObject } from '../translate/context.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { rolloutProgress, type RolledKind } from '../../workloads/rollout/rollout-progress.ts';
+import { namespaceOfImage } from '../../../actors/index.ts';
 import { hasCondition } from '../../client/common-fields.ts';
 
 /** The third restart comes after 30 s, which lets a program outlast the start of its database. */
 const RESTARTS_LIMIT = 3;
 /** A pod that fits nowhere may be waiting for its volume, or for old pods to end. */
 const UNSCHEDULABLE_TIMEOUT_MS = 30_000;
+/** Another zone learns of a built image a moment after the workload, and its machines then pull again. */
+const BUILT_IMAGE_TIMEOUT_MS = 45_000;
 /** Reasons of a waiting container that do not pass by themselves. */
 const FATAL =
   /^(ImagePullBackOff|ErrImageNeverPull|InvalidImageName|CreateContainer(Config)?Error|RunContainerError)$/;
@@ -48,6 +51,10 @@ export function podFailure({ status }: Pod, areDependenciesReady = true): string
   return isCrashing && areDependenciesReady ? 'its container keeps exiting' : undefined;
 }
 
+const awaitsBuiltImage = ({ spec, status }: Pod): boolean =>
+  status?.containerStatuses?.[0]?.state?.waiting?.reason === 'ImagePullBackOff' &&
+  namespaceOfImage(spec?.containers[0]?.image ?? '') !== undefined;
+
 export function isComplete(workload: KubeObject): boolean {
   const { kind, status, metadata } = workload;
   if (kind === 'Job') return hasCondition(workload, 'Complete');
@@ -62,7 +69,9 @@ export function assessProgress(observation: Observation): Progress {
   if (hasFailed(workload)) return { state: 'failed', reason: 'it exited with an error' };
   const live = pods.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
   const unready = live.filter((pod) => !hasCondition(pod, 'Ready'));
-  const [reason] = unready.flatMap((pod) => podFailure(pod, areDependenciesReady) ?? []);
+  const [reason] = unready
+    .filter((pod) => stateAgeMs > BUILT_IMAGE_TIMEOUT_MS || !awaitsBuiltImage(pod))
+    .flatMap((pod) => podFailure(pod, areDependenciesReady) ?? []);
   if (reason !== undefined) return { state: 'failed', reason };
   const state = live.some((pod) => pod.status?.phase === 'Running') ? 'started' : 'pending';
   if (unready.length > 0 && unready.every(isUnschedulable) && stateAgeMs > UNSCHEDULABLE_TIMEOUT_MS)

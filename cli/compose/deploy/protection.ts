@@ -1,9 +1,10 @@
 // Applies `x-skein.survive` around a deployment, and says what each volume of a project would survive.
 
-import type { VolumeReport } from '../../../actors/index.ts';
+import type { Gap, VolumeReport } from '../../../actors/index.ts';
 import {
   adoptGoal,
   refuseUnless,
+  settledSurvival,
   survivalOf,
   protectNamespace,
 } from '../../storage/protect-namespace.ts';
@@ -12,18 +13,23 @@ import { volumeReports } from '../../storage/volume-reports.ts';
 import type { Application } from '../translate/context.ts';
 import type { ProjectContext } from './project-objects.ts';
 import type { Session } from '../../client/session.ts';
-import { printProtection } from '../../storage/protection-text.ts';
+import { gapsText, printProtection, type Survival } from '../../storage/protection-text.ts';
 
-/** Before the rollout, so that new claims get the goal's class at once. Throws if the cluster cannot meet the goal. */
+/** Before the rollout, so that new claims get the goal's class at once. Throws if the cluster cannot meet a new goal. */
 export async function prepareProtection(
   { objects, terminal }: ProjectContext,
   { namespace, survive, claims }: Application,
 ): Promise<void> {
   if (survive === undefined) return;
   const goal = { namespace, survive };
-  const survival = await survivalOf(objects.client, goal);
-  refuseUnless(claims.length > 0 ? survival.forNewClaims : survival.prerequisites, goal);
-  await adoptGoal({ client: objects.client, terminal }, goal, survival);
+  const context = { client: objects.client, terminal };
+  const lacking = ({ forNewClaims, prerequisites }: Survival): readonly Gap[] =>
+    claims.length > 0 ? forNewClaims : prerequisites;
+  const survival = await settledSurvival(context, goal, lacking);
+  // The loss that a stored goal is for must not keep a fix out.
+  if (survival.storedGoal === survive && lacking(survival).length > 0) return;
+  refuseUnless(lacking(survival), goal);
+  await adoptGoal(context, goal, survival);
 }
 
 const SURVIVALS: Readonly<
@@ -57,6 +63,11 @@ export async function finishProtection(
   timeoutMs: number,
 ): Promise<void> {
   if (survive !== undefined) {
+    const { prerequisites, storedGoal } = await survivalOf(objects.client, { namespace, survive });
+    if (storedGoal === survive && prerequisites.length > 0)
+      return terminal.err(
+        `Warning: ${namespace} would not survive the loss of a ${survive} now:\n${gapsText(prerequisites)}`,
+      );
     // The project may name another context than the command line.
     const context = { ...session, client: objects.client, terminal };
     const protection = await protectNamespace(context, { namespace, survive }, timeoutMs);

@@ -7,20 +7,11 @@ import { refused } from '../../shell/failure.ts';
 import type { Application, AppService, KubeObject } from '../translate/context.ts';
 import { REVISION_LABEL, SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
-import { revisionOf, templateOf, writesData } from '../translate/workload.ts';
+import { revisionOf } from '../translate/workload.ts';
 import { pullImages } from './image-pulls.ts';
 import { checkPlacement } from './placement-check.ts';
-import { isChanged, isUpload, serviceNameOf, type Plan } from './plan.ts';
-import {
-  hasFailed,
-  isComplete,
-  isOnLostMachine,
-  milestoneOf,
-  podFailure,
-  assessProgress,
-} from './progress.ts';
-import type { Progress } from './progress.ts';
-import { lastAppliedOf, type ProjectContext } from './project-objects.ts';
+import { isChanged, serviceNameOf } from './plan.ts';
+import { hasFailed, isOnLostMachine, milestoneOf, podFailure, assessProgress } from './progress.ts';
 import { isStopped, startService } from './stopping.ts';
 import { prepareVolumes } from './volume-content.ts';
 import {
@@ -30,21 +21,9 @@ import {
   predecessorsOf,
   runsAlone,
 } from './volume-handover.ts';
-import { cleanUp, waitFor, withDeadline } from '../../client/waiting.ts';
-import { waitOptionally } from './optional-wait.ts';
-
-const ROLLBACK_TIMEOUT_MS = 60_000;
-
-export interface Rollout extends ProjectContext {
-  readonly app: Application;
-  readonly plan: Plan;
-  /** The names of the services that run again although they are unchanged. */
-  readonly reruns: ReadonlySet<string>;
-  readonly timeoutMs: number;
-}
-
-/** The services whose workloads are applied, by name. */
-type Tracked = Map<string, { progress: Progress; milestone: string; sinceMs: number }>;
+import { waitFor, withDeadline } from '../../client/waiting.ts';
+import { rollBack, rollbackText } from './failed-rollout.ts';
+import type { Rollout, Tracked } from './rollout-state.ts';
 
 async function applyChanged({ objects, plan }: Rollout, all: readonly KubeObject[]): Promise<void> {
   for (const object of all) if (isChanged(plan, object)) await objects.apply(object);
@@ -211,80 +190,6 @@ async function diagnosisOf({ objects }: Rollout, { workload }: AppService): Prom
       );
     })
     .join('');
-}
-
-type Restored = Pick<AppService, 'key' | 'workload'>;
-
-/**
- * Restores what ran before, and returns the restored services. A service that has become ready with a volume stays,
- * because the old version may not read what the new one wrote.
- */
-async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly Restored[]> {
-  const { objects, app, plan } = rollout;
-  const restored: Restored[] = [];
-  const successions = app.services
-    .filter(({ name }) => tracked.has(name))
-    .flatMap((to) => predecessorsOf(plan.live, to).map((from) => ({ from, to })));
-  const all = [...handoversOf(plan.live, app), ...successions];
-  // A Job that was ended does not run again, so its successor stays.
-  const handovers = all.filter(({ from }) => from.kind !== 'Job');
-  const successorsOfJobs = all
-    .filter(({ to }) => !handovers.some((one) => one.to === to))
-    .map(({ to }) => idOf(to.workload));
-  // A volume goes back only after its new writer has ended.
-  const final = new Set<string>(successorsOfJobs);
-  for (const { from, to } of handovers.filter((one) => tracked.has(one.to.name))) {
-    if (tracked.get(to.name)!.progress.state === 'ready') final.add(idOf(from));
-    else {
-      const end = (deadline: AbortSignal): Promise<void> =>
-        endWorkload(objects, to.workload, deadline);
-      await cleanUp(objects.client, end, ROLLBACK_TIMEOUT_MS).catch(() => final.add(idOf(from)));
-    }
-  }
-  for (const service of app.services.toReversed()) {
-    const { name, workload, prerequisites } = service;
-    const state = tracked.get(name)?.progress.state;
-    if ((state === 'ready' && writesData(workload)) || final.has(idOf(workload))) continue;
-    const changed = [...prerequisites, ...(state === undefined ? [] : [workload])].filter(
-      (object) => isChanged(plan, object) && !isUpload(object) && object.kind !== 'Job',
-    );
-    const isNew = ![...plan.live.values()].some((object) => serviceNameOf(object) === name);
-    for (const object of isNew ? [] : changed) {
-      const live = plan.live.get(idOf(object));
-      const applied = live && lastAppliedOf(live);
-      if (live === undefined) await objects.remove(object);
-      if (live === undefined || applied === undefined) continue;
-      // After `skein rollout undo`, the running template is not the one that was applied last.
-      const template = object === workload ? { template: templateOf(live) } : {};
-      await objects.apply({ ...applied, spec: { ...applied.spec, ...template } });
-      if (object === workload) restored.unshift(service);
-    }
-  }
-  for (const from of new Set(handovers.map((one) => one.from))) {
-    const applied = lastAppliedOf(from);
-    const isRestored = restored.some(({ workload }) => idOf(workload) === idOf(from));
-    if (applied === undefined || isRestored || final.has(idOf(from))) continue;
-    await objects.apply(applied);
-    restored.push({ key: serviceNameOf(from), workload: applied });
-  }
-  return restored;
-}
-
-/** Waits until the restored services are ready, and says how that ended. */
-async function rollbackText(rollout: Rollout, restored: readonly Restored[]): Promise<string> {
-  if (restored.length === 0) return '';
-  const { objects } = rollout;
-  const { clock } = objects.client;
-  const endMs = clock.monotonicMs() + ROLLBACK_TIMEOUT_MS;
-  const keys = restored.map(({ key }) => key).join(', ');
-  for (const { key, workload } of restored) {
-    const read = async (): Promise<KubeObject> =>
-      (await objects.get(workload.kind, workload.metadata.name)) ?? workload;
-    const timeoutMs = endMs - clock.monotonicMs();
-    if (!isComplete(await waitOptionally(rollout, read, { until: isComplete, timeoutMs })))
-      return ` Rolled back ${keys}, but ${key} is not ready yet: \`skein why\` says why.`;
-  }
-  return ` Rolled back to the previous version: ${keys}.`;
 }
 
 /** Pulls images, and creates volumes. No running service is touched. */

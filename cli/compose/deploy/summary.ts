@@ -12,7 +12,7 @@ import { SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import { claimText, isChanged } from './plan.ts';
 import { hasFailed } from './progress.ts';
-import type { Rollout } from './rollout.ts';
+import type { Rollout } from './rollout-state.ts';
 import { ingressPathUrls, preferHttps, servicePortUrls } from '../../output/route-urls.ts';
 import { waitOptionally } from './optional-wait.ts';
 

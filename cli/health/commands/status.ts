@@ -1,5 +1,6 @@
 // `skein status`: the state of the queried peer, and the addresses at which it serves Services.
 
+import type { OperationObject } from '../../../actors/index.ts';
 import type { Command } from '../../shell/command.ts';
 import { EXIT } from '../../shell/failure.ts';
 import { outputFormat, formatResult } from '../../output/object-output.ts';
@@ -9,6 +10,7 @@ import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 /** If the data is older than this, its age is shown. */
 const FRESH_MS = 2_000;
+const OPERATIONS_REQUEST = { isOfOwnZone: true, isQuiet: true, timeoutMs: 3_000 };
 
 function freshness(staleMs: number | null): string {
   if (staleMs !== null && staleMs <= FRESH_MS) return 'in contact with its zone';
@@ -61,9 +63,20 @@ export function statusText({ status }: Pick<PeerStatusOfAnyRelease, 'status'>): 
   return `${facts}\nServices served here:\n${formatTable([header, ...rows])}`;
 }
 
+function operationsText(operations: readonly OperationObject['status'][]): string {
+  if (operations.length === 0) return '';
+  const rows = operations.map(({ title, phase, by = '-', waitingFor = '' }) => [
+    title,
+    phase,
+    by,
+    waitingFor,
+  ]);
+  return `\nWork in progress:\n${formatTable([['WORK', 'PHASE', 'STARTED BY', 'WAITING BECAUSE'], ...rows])}`;
+}
+
 export const statusCommand: Command = {
   name: 'status',
-  summary: 'Show one peer: role, leader, freshness, services it serves',
+  summary: 'Show one peer: role, leader, freshness, services it serves, and the work in progress',
   usage: '',
   flags: { output: { short: 'o', value: 'FORMAT', help: 'json or yaml' } },
   asksPeer: true,
@@ -71,7 +84,15 @@ export const statusCommand: Command = {
     const format = outputFormat(args.text('output'));
     expectNoArguments(args, 'Specify the peer with --peer: `skein status --peer NAME`.');
     const { client } = await session();
-    terminal.out(formatResult(await client.api.peerStatuses.get('self'), format, statusText));
+    const own = await client.api.peerStatuses.get('self');
+    // A light peer that is cut off cannot list them, and still shows its status.
+    const listed = await client.api.operations.list(OPERATIONS_REQUEST).catch(() => []);
+    const operations = listed.map(({ status }) => status);
+    const shown = {
+      ...own,
+      status: { ...own.status, ...(operations.length > 0 && { operations }) },
+    };
+    terminal.out(formatResult(shown, format, () => statusText(own) + operationsText(operations)));
     return EXIT.done;
   },
 };

@@ -28,8 +28,8 @@ export const drainCommand: Command = {
     const nodes = nodeNames(args.positionals);
     const seconds = secondsFlag(args, 'timeout', `${DRAIN_TIMEOUT_SECONDS}s`, { allowsZero: true });
     const options = {
-      nodes,
-      timeoutMs: seconds * 1_000,
+      machines: nodes,
+      timeoutSeconds: seconds,
       force: args.isSet('force') === true,
       ignoresDaemonSets: args.isSet('ignore-daemonsets') === true,
       deletesEmptyDirs: args.isSet('delete-emptydir-data') === true,
@@ -37,6 +37,6 @@ export const drainCommand: Command = {
       podSelector: args.text('pod-selector'),
       gracePeriodSeconds: args.count('grace-period'),
     };
-    await drainNodes(await session(), terminal, options);
+    await drainNodes({ client: (await session()).client, terminal }, options);
   },
 };

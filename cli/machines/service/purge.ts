@@ -22,7 +22,7 @@ import { handOverOwnImages } from './own-images.ts';
 import { ENGINE_PACKAGE } from './needed-packages.ts';
 import { hasPrivateEngine, PRIVATE_ENGINE_UNIT, removePrivateEngine } from './private-engine.ts';
 import { DEVICE_DRIVERS } from './service-flags.ts';
-import { PROGRAM } from './service-program.ts';
+import { FOUNDER_MARK, PROGRAM } from './service-program.ts';
 import { removeUpgrade } from './supervised-upgrade.ts';
 import { removeSystemFiles } from './system-files.ts';
 import { readUnit, removeUnit, systemctl, UNIT } from './systemd.ts';
@@ -146,6 +146,7 @@ export async function purge(
   // The unit and the configuration are removed last, so that the command can be repeated after a failure.
   await removeUnit(UNIT);
   await removeDirectory(CONFIGURATION_DIRECTORY);
+  rmSync(FOUNDER_MARK, { force: true });
   // A symbolic link at this path belongs to npm, and stays.
   if (lstatSync(PROGRAM, { throwIfNoEntry: false })?.isFile() === true) rmSync(PROGRAM);
 

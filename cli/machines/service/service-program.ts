@@ -13,6 +13,8 @@ import { isSea } from 'node:sea';
 
 /** Where a single executable is put, so that it is on everybody's PATH. */
 export const PROGRAM = '/usr/local/bin/skein';
+/** Names the zone beside which this machine is creating one, until the owner has their rights in it. */
+export const FOUNDER_MARK = `${PROGRAM}.founding`;
 
 export interface PlacedProgram {
   readonly command: readonly string[];

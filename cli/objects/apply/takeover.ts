@@ -22,6 +22,7 @@ interface Entry {
 }
 
 interface Owned {
+  readonly kind?: string;
   readonly metadata?: {
     readonly annotations?: Readonly<Record<string, string>>;
     readonly managedFields?: readonly Entry[];
@@ -43,7 +44,12 @@ const isBranch = (fields: Json): boolean => Object.keys(fields).some((key) => ke
  * Splits the fields of a managedFields entry into the applied fields, and the labels and annotations that were not
  * applied. The latter were set by other commands under the same manager name, and stay even if the manifest lacks them.
  */
-function split(fields: Json, applied: unknown, isNames: boolean): readonly [Json, Json] {
+function split(
+  fields: Json,
+  applied: unknown,
+  maps: readonly string[],
+  isNames = false,
+): readonly [Json, Json] {
   const taken: Record<string, unknown> = {};
   const left: Record<string, unknown> = {};
   for (const [key, inner] of Object.entries(fields) as [string, Json][]) {
@@ -52,7 +58,7 @@ function split(fields: Json, applied: unknown, isNames: boolean): readonly [Json
     if (isNames && key !== '.' && name !== LAST_APPLIED && was === undefined) left[key] = inner;
     else if (!isBranch(inner)) taken[key] = inner;
     else {
-      const [mine, others] = split(inner, was, name === 'labels' || name === 'annotations');
+      const [mine, others] = split(inner, was, maps, maps.includes(name));
       taken[key] = mine;
       if (isBranch(others)) left[key] = others;
     }
@@ -77,7 +83,7 @@ function lastApplied(text: string | undefined): unknown {
 }
 
 /** The new field managers. Undefined if there is nothing to take over. */
-export function takenOver({ metadata }: Owned): readonly Entry[] | undefined {
+export function takenOver({ kind, metadata }: Owned): readonly Entry[] | undefined {
   const managers = metadata?.managedFields ?? [];
   const before = managers.filter(ownsAnnotation);
   if (before.length === 0) return undefined;
@@ -85,7 +91,9 @@ export function takenOver({ metadata }: Owned): readonly Entry[] | undefined {
   const isMine = ({ manager, operation, subresource }: Entry): boolean =>
     manager === MANAGER && operation === 'Apply' && subresource === undefined;
   const known = managers.find(isMine);
-  const parts = before.map((entry) => split(entry.fieldsV1 ?? {}, applied, false));
+  // A claim that was restored or undeleted has its class set, which can never be removed.
+  const maps = ['labels', 'annotations', ...(kind === 'PersistentVolumeClaim' ? ['spec'] : [])];
+  const parts = before.map((entry) => split(entry.fieldsV1 ?? {}, applied, maps));
   const fieldsV1 = parts.reduce((fields, [taken]) => union(fields, taken), known?.fieldsV1 ?? {});
   const mine = { ...(known ?? before[0]), manager: MANAGER, operation: 'Apply', fieldsV1 };
   const rest = before

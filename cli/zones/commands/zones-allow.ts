@@ -21,7 +21,10 @@ const READER_RULES = [
   read('apiextensions.k8s.io', 'customresourcedefinitions'),
   read('networking.k8s.io', 'ingressclasses'),
   read('storage.k8s.io', 'storageclasses'),
-  read('skein.dev', 'allocations diagnoses images lossforecasts networks peers peerstatuses zones'),
+  read(
+    'skein.dev',
+    'allocations diagnoses images lossforecasts networks operations peers peerstatuses zones',
+  ),
   { nonResourceURLs: ['/metrics'], verbs: ['get'] },
 ];
 

@@ -8,38 +8,6 @@ import { spawnOn } from '../../runtime/simulated-system.ts';
 import { peerText } from '../objects/stored-values.ts';
 
 describe('a peer that leaves', () => {
-  it('evicts a pod again when the first attempt was lost', async () => {
-    const simulation = createSimulation(1);
-    const { clock } = simulation.peer('a');
-    let pods = [{ metadata: { namespace: 'default', name: 'p', uid: 'u' } }];
-    let evictions = 0;
-    const objects = {
-      view: { get: () => undefined, list: () => [], podsOnNode: () => pods },
-      write: () => Promise.resolve(ok(undefined)),
-    };
-    let hasLeft = false;
-    const parts = {
-      objects,
-      store: {
-        status: () => ({ voters: ['a', 'b'], learners: [], witnesses: [] }),
-        view: { range: () => ({ kvs: [] }) },
-      },
-      zoneLog: { leave: () => Promise.resolve(ok(undefined)) },
-      mesh: {
-        self: 'a',
-        member: () => ({ status: 'alive', facts: {} }),
-        leave: () => Promise.resolve(void (hasLeft = true)),
-      },
-    } as unknown as Parameters<typeof leaveZone>[1];
-    const evict = () => {
-      if (++evictions === 2) pods = [];
-      return Promise.resolve(undefined);
-    };
-    void leaveZone('a', parts, evict, clock);
-    assert.ok(await simulation.run({ until: () => hasLeft, limitMs: 60_000 }));
-    assert.equal(evictions, 2);
-  });
-
   it('is refused while it is the last that can run pods, and says what to do', async () => {
     const { clock } = createSimulation(1).peer('a');
     const leave = (learners: readonly string[], alive: readonly string[]) =>
@@ -58,7 +26,7 @@ describe('a peer that leaves', () => {
             }),
           },
         } as unknown as Parameters<typeof leaveZone>[1],
-        () => Promise.resolve(undefined),
+        { handle: () => assert.fail('no pod is evicted') },
         clock,
       );
     const alone = await leave([], []);

@@ -173,6 +173,9 @@ describe('the pages of machines, Services, storage, Jobs and alerts', function (
     await page.getByText(/blocked: .*disruption budget/).waitFor();
     equal((await specOf('/api/v1/nodes/peer-2'))['unschedulable'], true);
     await assertLooksRight(page, 'drain');
+    await page.getByRole('link', { name: 'Machines' }).first().click();
+    await page.getByText(/The drain of peer-2 started by admin/).waitFor();
+    await page.getByRole('link', { name: 'peer-2' }).click();
 
     await cluster.fixture.json('DELETE', `${BUDGET}/web`);
     await row(page, /^web-.* terminating/).waitFor();

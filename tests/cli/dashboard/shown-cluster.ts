@@ -16,6 +16,7 @@ import type { AnyObject, Peer } from '../../../cli/dashboard/objects.ts';
 import type { ZoneObject } from '../../../cli/dashboard/zones.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { startApiServer, type ApiServer } from '../api-server.ts';
+import { shownMaintenances } from './shown-maintenances.ts';
 
 type Body = Readonly<Record<string, unknown>>;
 
@@ -128,6 +129,7 @@ export async function startShownCluster(
     listed('Peer', false, () => told.peers),
     listed('Zone', false, () => told.zones),
     silences(told),
+    ...shownMaintenances(() => api.fixture),
     {
       ...listed('LossForecast', false, () => []),
       verbs: ['get'],
@@ -147,7 +149,11 @@ export async function startShownCluster(
       },
     },
   ];
-  const api = await startApiServer({ extras, streams, ...(series !== undefined && { series }) });
+  const api: ApiServer = await startApiServer({
+    extras,
+    streams,
+    ...(series !== undefined && { series }),
+  });
   const { json, clock } = api.fixture;
   const nowMs = clock.wallMs();
   const ago = (ms: number): string => new Date(nowMs - ms).toISOString().replace('.000Z', 'Z');

@@ -1,7 +1,6 @@
 // The decisions of `skein machines add` and `skein machines reboot`.
 
 import assert from 'node:assert/strict';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import {
   checkVersion,
   isTranslated,
@@ -9,7 +8,6 @@ import {
   loginNameOf,
 } from '../../../cli/machines/add-plan.ts';
 import { parseInspection } from '../../../cli/machines/inspection.ts';
-import { hasRecovered, podsToMove } from '../../../cli/machines/reboot-plan.ts';
 import { checkDestinations } from '../../../cli/machines/ssh.ts';
 
 describe('adding machines', () => {
@@ -47,37 +45,5 @@ describe('adding machines', () => {
     assert.throws(() => parseInspection(facts.replace('aarch64', 'armv7l')), /Linux on armv7l/);
     assert.throws(() => parseInspection(facts.replace('glibc=yes', '')), /no glibc/);
     assert.throws(() => parseInspection(facts.replace('9999999', '2048')), /2 MiB free/);
-  });
-});
-
-describe('rebooting machines', () => {
-  const podOf = (kind: string, name: string, ready = 'True'): Pod => ({
-    metadata: {
-      namespace: 'shop',
-      labels: { 'pod-template-hash': 'abc' },
-      ownerReferences: [{ apiVersion: 'apps/v1', uid: '1', kind, name, controller: true }],
-    },
-    spec: { nodeName: 'm1', containers: [] },
-    status: { conditions: [{ type: 'Ready', status: ready }] },
-  });
-
-  it('moves the pods that a controller replaces elsewhere', () => {
-    const pods = [
-      podOf('ReplicaSet', 'web-abc'),
-      podOf('DaemonSet', 'agent'),
-      podOf('StatefulSet', 'db'),
-    ];
-    assert.deepEqual(
-      [...podsToMove(pods, 'm1').keys()],
-      ['shop/Deployment/web', 'shop/StatefulSet/db'],
-    );
-    assert.equal(podsToMove(pods, 'm2').size, 0);
-  });
-
-  it('waits for a replacement, but not for replicas that were scaled away', () => {
-    const ready = podOf('ReplicaSet', 'web-abc');
-    assert.equal(hasRecovered([ready], 2, false), false);
-    assert.equal(hasRecovered([ready, podOf('ReplicaSet', 'web-abc', 'False')], 2, true), false);
-    assert.equal(hasRecovered([ready], 2, true), true);
   });
 });

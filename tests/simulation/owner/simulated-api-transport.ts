@@ -110,7 +110,8 @@ export function createSimulatedApiTransport(
         reject(new ConnectionFailure('its certificate is not trusted', false));
         return;
       }
-      const body = new PassThrough();
+      // A command that was killed has no listener for the cut of its response.
+      const body = new PassThrough().on('error', () => undefined);
       let isStreaming = false;
       const disconnect = (why: string): void => {
         reject(new ConnectionFailure(why, true));

@@ -30,6 +30,8 @@ export interface ContainerCase {
   readonly spec: Container;
   readonly status: ContainerStatus;
   readonly isInit: boolean;
+  /** When the pod's node last became ready or not ready. */
+  readonly nodeChangedMs: number;
   /** The pod's Events, the newest first. */
   readonly events: () => readonly Stored<'Event'>[];
   readonly nowMs: number;
@@ -265,6 +267,16 @@ const NOT_CRASHES = new Set([
   'StartError',
 ]);
 
+/** Whether a shutdown has stopped the container, which has run again since its machine came back. */
+function endedWithMachine(
+  { nodeChangedMs, status }: ContainerCase,
+  { exitCode, reason }: ContainerStateTerminated,
+  endedMs: number,
+): boolean {
+  const isStopped = [0, 137, 143].includes(exitCode) && reason !== 'OOMKilled';
+  return isStopped && status.state?.running !== undefined && endedMs <= nodeChangedMs;
+}
+
 /** The symptom of a container that has exited. */
 export function exitProblem(one: ContainerCase): Problem | undefined {
   const { owner, status, nowMs } = one;
@@ -275,7 +287,7 @@ export function exitProblem(one: ContainerCase): Problem | undefined {
   const isDone =
     status.state?.terminated?.exitCode === 0 &&
     (one.isInit || one.pod.spec?.restartPolicy !== 'Always');
-  if (isDone) return undefined;
+  if (isDone || endedWithMachine(one, exit, endedMs)) return undefined;
   const ranMs = endedMs - (parseTimestamp(exit.startedAt) ?? endedMs);
   const runningSinceMs = parseTimestamp(status.state?.running?.startedAt) ?? endedMs;
   // A container has recovered once it has been ready for much longer than its last run.

@@ -62,11 +62,13 @@ function containersOf(
 ): readonly ContainerCase[] {
   let read: readonly Stored<'Event'>[] | undefined;
   const events = (): readonly Stored<'Event'>[] => (read ??= eventsAbout(view, pod));
+  const conditions = view.get('Node', '', pod.spec?.nodeName ?? '')?.status?.conditions;
+  const nodeChangedMs = parseTimestamp(findCondition(conditions, 'Ready')?.lastTransitionTime) ?? 0;
   return statusesOf(pod).map((status) => {
     const isNamed = ({ name }: { readonly name: string }): boolean => name === status.name;
     const init = pod.spec?.initContainers?.find(isNamed);
     const spec = init ?? pod.spec?.containers?.find(isNamed) ?? { name: status.name };
-    return { owner, pod, spec, status, isInit: init !== undefined, events, nowMs };
+    return { owner, pod, spec, status, isInit: init !== undefined, nodeChangedMs, events, nowMs };
   });
 }
 

@@ -145,7 +145,7 @@ const peerRules: PolicyRule[] = [
   rule(
     READ,
     'skein.dev',
-    'alerts allocations diagnoses explanations findings peers peerstatuses placements',
+    'alerts allocations diagnoses explanations findings operations peers peerstatuses placements',
   ),
 ];
 
@@ -158,7 +158,7 @@ const clusterViewerRules: PolicyRule[] = [
   rule(
     READ,
     'skein.dev',
-    'allocations diagnoses images lossforecasts networks peers peerstatuses zones',
+    'allocations diagnoses images lossforecasts networks operations peers peerstatuses zones',
   ),
 ];
 
@@ -239,6 +239,10 @@ export const DEFAULT_ROLES: readonly ClusterRole[] = [
     rule(['create', 'get', 'delete'], 'skein.dev', 'logins'),
     rule(['list', 'delete'], 'skein.dev', 'users'),
   ]),
+  // Each maintenance needs the rights for its steps.
+  role('skein:maintenance', [
+    rule(['get', 'list', 'create', 'delete'], 'skein.dev', 'maintenances'),
+  ]),
   // Search results contain only logs that other rules let the user read.
   role('skein:log-search', [rule(['list'], 'skein.dev', 'logs')]),
   role('skein:metrics-questions', [{ ...paths('/prometheus/*'), verbs: ['get', 'post'] }]),
@@ -263,6 +267,7 @@ export const DEFAULT_BINDINGS: readonly ClusterRoleBinding[] = [
   binding('system:node', 'system:nodes'),
   binding('skein:peer', 'skein:peers'),
   binding('skein:user-management', 'system:authenticated'),
+  binding('skein:maintenance', 'system:authenticated'),
   binding('skein:log-search', 'system:authenticated'),
   binding('skein:metrics-questions', 'system:authenticated'),
 ];

@@ -25,6 +25,7 @@ import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
 import { isPodLive, isPodTerminating, isSuperseded } from '../../../kinds/pod/pod-status.ts';
+import { hasSurgeMark } from '../../../kinds/pod/surge-mark.ts';
 import { isSingleWriter } from '../../../kinds/pod/single-writer.ts';
 import { replacementWaitsMs } from '../../../objects/replication/failure-backoff.ts';
 import { createPods, RETRY_MS } from '../pod-creation.ts';
@@ -143,7 +144,8 @@ function scale(
   const replicas = set.spec?.replicas ?? 1;
   const active = live.filter((pod) => !isSuperseded(pod));
   const superseded = live.filter(isSuperseded);
-  const missing = replicas - active.length;
+  const surge = Math.min(replicas, active.filter(hasSurgeMark).length);
+  const missing = replicas + surge - active.length;
   const settled = missing >= 0 ? settlePairs(view, found, live, moment) : undefined;
   if (settled !== undefined) return settled;
   if (missing > 0) {

@@ -1,135 +1,93 @@
 // Cordons and drains a machine from the browser, and shows the progress of the drain.
-//
-//   confirm --> cordon --> list the machine's pods --> evict each --> none left: drained
-//                              ^---- a little later ------┘
 
 import type { VNode } from 'preact';
-import { signal } from '@preact/signals';
 import { useState } from 'preact/hooks';
 import {
+  cancelRequest,
   cordonRequest,
-  drainRound,
-  evictionRequest,
+  drainRequest,
   isDrained,
-  isDrainOver,
+  isUnderWay,
+  lastMaintenanceOf,
   lossOf,
-  type DrainedPod,
-  type Evict,
+  MAINTENANCES_PATH,
+  progressTitle,
+  type MaintenanceObject,
 } from '../../drain.ts';
 import { plural } from '../../health.ts';
 import type { Machine } from '../../machines.ts';
-import type { Node, Pod } from '../../objects.ts';
+import type { Pod } from '../../objects.ts';
 import { claimsOnlyOn, type Volume } from '../../storage.ts';
-import { isInZone } from '../../zones.ts';
-import { ask, Refused } from '../ask.ts';
-import type { Cluster } from '../cluster.ts';
-import { pause, refreshPolls, useFollowed, type List } from '../live.ts';
+import { useFollowed, usePolled, usePolledItems, type List } from '../live.ts';
 import { HealthMark } from '../marks.tsx';
 import { Command, Words } from '../parts.tsx';
-import { Dialog, Failure, RequestButton, sendRequest, usePermission } from '../request-button.tsx';
+import { Dialog, Failure, RequestButton, usePermission, useSender } from '../request-button.tsx';
 import { VOLUMES_PATH } from './storage.tsx';
 
-const ROUND_INTERVAL_MS = 1_500;
+const POLL_INTERVAL_MS = 1_500;
+const OPERATIONS_PATH = '/apis/skein.dev/v1/operations';
 
-interface Drain {
-  readonly phase: 'running' | 'finished' | 'stopped';
-  readonly pods: readonly DrainedPod[];
-  readonly failure: string;
-  readonly stopped: AbortController;
+export const useMaintenances = (): readonly MaintenanceObject[] =>
+  usePolled<List<MaintenanceObject>>(MAINTENANCES_PATH, POLL_INTERVAL_MS).value.value?.items ?? [];
+
+interface Operation {
+  readonly metadata: { readonly name: string };
+  readonly status: {
+    readonly title: string;
+    readonly phase: string;
+    readonly by?: string;
+    readonly waitingFor?: string;
+  };
 }
 
-/** The drains of this tab, by machine. They go on while the user looks at other pages. */
-const drains = signal<ReadonlyMap<string, Drain>>(new Map());
-
-const isRunning = (drain: Drain | undefined): boolean => drain?.phase === 'running';
-
-export const isDraining = (machine: string): boolean => isRunning(drains.value.get(machine));
-
-addEventListener('beforeunload', (event) => {
-  if ([...drains.value.values()].some(isRunning)) event.preventDefault();
-});
-
-/** A disruption budget answers 429, and a peer without a leader 5xx. Both pass, so the next round tries again. */
-const isPassing = (error: unknown): boolean =>
-  error instanceof Refused && ([0, 409, 429].includes(error.code) || error.code >= 500);
-
-async function runDrain(
-  machine: string,
-  zone: string | undefined,
-  acceptsLoss: boolean,
-): Promise<void> {
-  const stopped = new AbortController();
-  let drain: Drain = { phase: 'running', pods: [], failure: '', stopped };
-  const update = (change: Partial<Drain>): void => {
-    drain = { ...drain, ...change };
-    drains.value = new Map(drains.value).set(machine, drain);
-  };
-  const evict: Evict = async (pod) => {
-    stopped.signal.throwIfAborted();
-    try {
-      await sendRequest(evictionRequest(pod));
-    } catch (error) {
-      if (isPassing(error)) return (error as Error).message;
-      if (!(error instanceof Refused && error.code === 404)) throw error;
-    }
-    return undefined;
-  };
-  const round = async (): Promise<boolean> => {
-    const node = await ask<Node>(`/api/v1/nodes/${machine}`);
-    // Evicted pods would come back, and be evicted for ever.
-    if (node.spec?.unschedulable !== true) throw new Error(`${machine} was uncordoned`);
-    const { items } = await ask<List<Pod>>(`/api/v1/pods?fieldSelector=spec.nodeName%3D${machine}`);
-    const present = items.filter((pod) => isInZone(pod, zone));
-    update({ pods: await drainRound(drain.pods, present, acceptsLoss, evict), failure: '' });
-    return isDrainOver(drain.pods);
-  };
-  const retry = (error: unknown): false => {
-    if (!isPassing(error)) throw error;
-    update({ failure: `Trying again: ${(error as Error).message}` });
-    return false;
-  };
-  update({});
-  try {
-    await sendRequest(cordonRequest(machine, true));
-    while (!(await round().catch(retry))) {
-      await pause(ROUND_INTERVAL_MS);
-      stopped.signal.throwIfAborted();
-    }
-    update({ phase: 'finished' });
-  } catch (error) {
-    const failure = stopped.signal.aborted ? '' : `The drain failed: ${(error as Error).message}`;
-    update({ phase: 'stopped', failure });
-  }
-  refreshPolls();
+export function WorkInProgress(): VNode | null {
+  const { items } = usePolledItems<Operation>(OPERATIONS_PATH);
+  if (items.length === 0) return null;
+  return (
+    <div class="drain" role="group" aria-label="Work in progress">
+      <b>Work in progress</b>
+      <ul>
+        {items.map(({ metadata, status: { title, phase, by, waitingFor } }) => (
+          <li key={metadata.name}>
+            <HealthMark of="busy" isSaid /> The {title}{' '}
+            <span class="soft">
+              <Words
+                text={[by && `started by ${by}`, waitingFor ?? phase].filter(Boolean).join(': ')}
+              />
+            </span>
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
 }
 
 interface MachineProps {
-  readonly cluster: Cluster;
   readonly machine: Machine;
   readonly pods: readonly Pod[];
 }
 
-function DrainDialog({
-  cluster,
-  machine,
-  pods,
-  onClose,
-}: MachineProps & { onClose: () => void }): VNode {
+function DrainDialog({ machine, pods, onClose }: MachineProps & { onClose: () => void }): VNode {
   const { name } = machine;
   const [acceptsLoss, setAcceptsLoss] = useState(false);
   const claims = claimsOnlyOn(useFollowed<Volume>(VOLUMES_PATH).items, name);
   const going = pods.filter(isDrained);
   const losses = going.filter((pod) => lossOf(pod) !== undefined);
   const count = going.length - (acceptsLoss ? 0 : losses.length);
-  const start = (): void => {
-    onClose();
-    void runDrain(name, cluster.here.value, acceptsLoss);
-  };
+  const { failure, send } = useSender();
+  const start = (): void =>
+    void send(drainRequest(name, acceptsLoss)).then((isStarted) => isStarted && onClose());
   return (
-    <Dialog title={`Drain ${name}?`} label="Drain" onConfirm={start} onClose={onClose}>
+    <Dialog
+      title={`Drain ${name}?`}
+      label="Drain"
+
+      onConfirm={start}
+      onClose={onClose}
+    >
       <p>
         This cordons {name} and evicts {plural(count, 'pod')}, as fast as disruption budgets allow.
-        The pods of DaemonSets stay. Keep this tab open until the drain has finished.
+        Deployments get their new pods first, and the pods of DaemonSets stay.
       </p>
       {claims.length > 0 && (
         <p>
@@ -159,35 +117,53 @@ function DrainDialog({
       <Command
         line={`skein drain ${name} --ignore-daemonsets${acceptsLoss ? ' --force --delete-emptydir-data' : ''}`}
       />
+      <Failure text={failure} />
     </Dialog>
   );
 }
 
-const MARKS = { blocked: 'attention', terminating: 'busy', evicted: 'well', kept: 'note' } as const;
+const MARKS = {
+  waiting: 'busy',
+  blocked: 'attention',
+  terminating: 'busy',
+  evicted: 'well',
+  kept: 'note',
+} as const;
 
-function Progress({ name, drain }: { name: string; drain: Drain }): VNode {
-  const { phase, pods, failure, stopped } = drain;
+function Progress({ name, maintenance }: { name: string; maintenance: MaintenanceObject }): VNode {
+  const { by, failure, waitingFor } = maintenance.status;
+  const pods = maintenance.status.pods.filter(({ node }) => node === name);
   const evicted = pods.filter(({ state }) => state === 'evicted').length;
-  const finished = evicted === pods.length ? `${name} is drained` : `${name} is partly drained`;
-  const title = { running: `Draining ${name}`, finished, stopped: 'The drain has stopped' }[phase];
+  const isRunning = isUnderWay(maintenance);
+  const sender = useSender();
   return (
     <div class="drain" role="group" aria-label="Drain">
       <div class="section-title">
         <p role="status">
-          <b>{title}:</b> {evicted} of {plural(pods.length, 'pod')} evicted
+          <b>{progressTitle(maintenance, name)}:</b> {evicted} of {plural(pods.length, 'pod')}{' '}
+          evicted
         </p>
-        {phase === 'running' && (
-          <button type="button" onClick={() => stopped.abort()}>
+        {isRunning && (
+          <button type="button" onClick={() => void sender.send(cancelRequest(maintenance))}>
             Stop
           </button>
         )}
       </div>
       {pods.length > 0 && <progress aria-label="Evicted pods" value={evicted} max={pods.length} />}
-      <Failure text={failure} />
+      <p class="soft">
+        <Words
+          text={`Started by ${by}${isRunning && waitingFor !== undefined && !pods.some(({ state }) => state === 'blocked') ? `; waiting, because ${waitingFor}` : ''}`}
+        />
+      </p>
+      <Failure
+        text={
+          failure === undefined || failure.reason === 'Cancelled' ? sender.failure : failure.message
+        }
+      />
       <ul>
-        {pods.map(({ uid, name: pod, state, why }) => (
+        {pods.map(({ uid, namespace, name: pod, state, why }) => (
           <li key={uid}>
-            <HealthMark of={MARKS[state]} isSaid /> {pod}{' '}
+            <HealthMark of={MARKS[state]} isSaid /> {namespace}/{pod}{' '}
             <span class="soft">
               <Words text={why === undefined ? state : `${state}: ${why}`} />
             </span>
@@ -198,15 +174,19 @@ function Progress({ name, drain }: { name: string; drain: Drain }): VNode {
   );
 }
 
-export function Maintenance(props: MachineProps): VNode {
+export function Maintenance(
+  props: MachineProps & { readonly maintenances: readonly MaintenanceObject[] },
+): VNode {
   const { name, isCordoned } = props.machine;
   const [isAsking, setAsking] = useState(false);
   const mayCordon = usePermission({ verb: 'patch', resource: 'nodes', name });
   const mayEvict = usePermission({ verb: 'create', resource: 'pods', subresource: 'eviction' });
-  const drain = drains.value.get(name);
+  const last = lastMaintenanceOf(props.maintenances, name);
+  const isRunning = last !== undefined && isUnderWay(last);
+  const isRefused = last?.status.failure?.reason === 'Refused';
   return (
     <>
-      {!isRunning(drain) && (
+      {!isRunning && (
         <div class="buttons">
           {mayCordon && mayEvict && (
             <button type="button" onClick={() => setAsking(true)}>
@@ -216,8 +196,8 @@ export function Maintenance(props: MachineProps): VNode {
           <RequestButton request={cordonRequest(name, !isCordoned)} />
         </div>
       )}
-      {drain !== undefined && (isCordoned || drain.phase !== 'finished') && (
-        <Progress name={name} drain={drain} />
+      {last !== undefined && (isRunning || isCordoned || isRefused) && (
+        <Progress name={name} maintenance={last} />
       )}
       {isAsking && <DrainDialog {...props} onClose={() => setAsking(false)} />}
     </>

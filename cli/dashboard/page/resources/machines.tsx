@@ -13,7 +13,8 @@ import type { Cluster } from '../cluster.ts';
 import { usePolled } from '../live.ts';
 import { Bar, Meter } from '../machines.tsx';
 import { Ago } from '../parts.tsx';
-import { isDraining, Maintenance } from './drain.tsx';
+import { activityOf, type MaintenanceObject } from '../../drain.ts';
+import { Maintenance, useMaintenances, WorkInProgress } from './drain.tsx';
 import { LossForecast } from './forecast.tsx';
 import { EVERYTHING, Name, State, Table, type Column, type ListProps } from './table.tsx';
 import { healthRank } from '../../health.ts';
@@ -23,8 +24,13 @@ const useDisks = (): DiskOf =>
 
 const subjectFor = ({ name }: Machine): Subject => ({ kind: 'Node', namespace: '', name });
 
-const MachineState = ({ name, health, word }: Machine): VNode =>
-  isDraining(name) ? <State of="busy">draining</State> : <State of={health}>{word}</State>;
+function machineState(
+  { name, health, word }: Machine,
+  maintenances: readonly MaintenanceObject[],
+): VNode {
+  const activity = activityOf(maintenances, name);
+  return <State of={activity === undefined ? health : 'busy'}>{activity ?? word}</State>;
+}
 
 const usage = (part: number | undefined): ComponentChildren =>
   part !== undefined && (
@@ -36,6 +42,7 @@ const usage = (part: number | undefined): ComponentChildren =>
 
 export function MachineTable({ cluster, selection }: ListProps): VNode {
   const diskOf = useDisks();
+  const maintenances = useMaintenances();
   const all = cluster.machines.value;
   const here = cluster.here.value;
   const price: Column<Machine> = [
@@ -43,46 +50,57 @@ export function MachineTable({ cluster, selection }: ListProps): VNode {
     (one) => one.price !== undefined && priceText(one.price),
   ];
   return (
-    <Table
-      title={cluster.zones.value.length > 0 ? `Machines of zone ${here}` : 'All machines'}
-      rows={all.filter((one) =>
-        selection.includes([subjectFor(one)], one.word, one.role ?? '', one.topologyZone ?? ''),
-      )}
-      keyOf={({ name }) => name}
-      state={cluster.isKnown.value ? 'live' : 'asking'}
-      selection={selection}
-      empty="You may not list machines."
-      columns={[
-        [
-          'Name',
-          (one) => <Name subject={subjectFor(one)} note={one.address} />,
-          ({ name }) => name,
-        ],
-        ['State', MachineState, ({ health }) => healthRank(health)],
-        ['Raft role', ({ role }) => role, 'text'],
-        [
-          'Capacity',
-          (one) => <span class="unbroken">{capacityText([one])}</span>,
-          ({ cores }) => cores,
-        ],
-        ['CPU', ({ cpu }) => usage(cpu), ({ cpu }) => cpu],
-        ['Memory', ({ memory }) => usage(memory), ({ memory }) => memory],
-        [
-          'Disk',
-          ({ name, isDown }) => !isDown && usage(diskOf(here, name)),
-          ({ name }) => diskOf(here, name),
-        ],
-        ['Pods', ({ pods }) => pods, 'text'],
-        ...(all.some((one) => one.price !== undefined) ? [price] : []),
-      ]}
-    />
+    <>
+      <WorkInProgress />
+      <Table
+        title={cluster.zones.value.length > 0 ? `Machines of zone ${here}` : 'All machines'}
+        rows={all.filter((one) =>
+          selection.includes([subjectFor(one)], one.word, one.role ?? '', one.topologyZone ?? ''),
+        )}
+        keyOf={({ name }) => name}
+        state={cluster.isKnown.value ? 'live' : 'asking'}
+        selection={selection}
+        empty="You may not list machines."
+        columns={[
+          [
+            'Name',
+            (one) => <Name subject={subjectFor(one)} note={one.address} />,
+            ({ name }) => name,
+          ],
+          ['State', (one) => machineState(one, maintenances), ({ health }) => healthRank(health)],
+          ['Raft role', ({ role }) => role, 'text'],
+          [
+            'Capacity',
+            (one) => <span class="unbroken">{capacityText([one])}</span>,
+            ({ cores }) => cores,
+          ],
+          ['CPU', ({ cpu }) => usage(cpu), ({ cpu }) => cpu],
+          ['Memory', ({ memory }) => usage(memory), ({ memory }) => memory],
+          [
+            'Disk',
+            ({ name, isDown }) => !isDown && usage(diskOf(here, name)),
+            ({ name }) => diskOf(here, name),
+          ],
+          ['Pods', ({ pods }) => pods, 'text'],
+          ...(all.some((one) => one.price !== undefined) ? [price] : []),
+        ]}
+      />
+    </>
   );
 }
 
-function Facts({ machine, disk }: { machine: Machine; disk: number | undefined }): VNode {
+function Facts({
+  machine,
+  disk,
+  state,
+}: {
+  machine: Machine;
+  disk: number | undefined;
+  state: VNode;
+}): VNode {
   const { role, price, pods, podsLimit, cores, memoryBytes, requested } = machine;
   const facts: readonly (readonly [string, ComponentChildren])[] = [
-    ['State', MachineState(machine)],
+    ['State', state],
     ['Raft role', role],
     ['Capacity', capacityText([machine])],
     ['Price', price === undefined ? '' : priceText(price)],
@@ -134,6 +152,7 @@ export function MachineDetails({
   name: string;
 }): VNode | null {
   const diskOf = useDisks();
+  const maintenances = useMaintenances();
   const here = cluster.here.value;
   const machine = cluster.machines.value.find((one) => one.name === name);
   if (machine === undefined) return null;
@@ -145,9 +164,17 @@ export function MachineDetails({
   return (
     <>
       <section class="about" aria-label="Machine">
-        <Facts machine={machine} disk={machine.isDown ? undefined : diskOf(here, name)} />
+        <Facts
+          machine={machine}
+          state={machineState(machine, maintenances)}
+          disk={machine.isDown ? undefined : diskOf(here, name)}
+        />
         {machine.hasNode && (
-          <Maintenance cluster={cluster} machine={machine} pods={rows.map(({ pod }) => pod)} />
+          <Maintenance
+            maintenances={maintenances}
+            machine={machine}
+            pods={rows.map(({ pod }) => pod)}
+          />
         )}
       </section>
       <Table

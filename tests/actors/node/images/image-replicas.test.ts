@@ -43,11 +43,12 @@ async function openZone(directory: string, names: readonly string[], engineWithB
   const clients = new Map<string, Client>();
   const parts = new Map<string, object>();
   const cordoned = new Set<string>();
-  const view = {
-    get: (_kind: string, _namespace: string, name: string) => ({
-      spec: { unschedulable: cordoned.has(name) },
-    }),
-  };
+  /** A peer's own Node is gone, so it has nothing to drain. */
+  const viewOf = (own: string): object => ({
+    list: () => [],
+    get: (_kind: string, _namespace: string, name: string) =>
+      name === own ? undefined : { spec: { unschedulable: cordoned.has(name) } },
+  });
   for (const [name, mesh] of meshes) {
     const open = async (digest: string) =>
       name === engineWithBase && digest === BASE.digest
@@ -63,13 +64,13 @@ async function openZone(directory: string, names: readonly string[], engineWithB
       clock,
     } as unknown as SharedImagesDependencies);
     const status = () => ({ voters: names, learners: [], witnesses: [] });
-    // The first write of a leaving peer cordons its node, and this zone ends the leave there.
-    const write = async () => failed(new SkeinError('stopped', 'it begins to leave'));
+    const leave = async () => failed(new SkeinError('stopped', 'it begins to leave'));
     parts.set(name, {
       mesh,
       store: { ...store, status },
-      objects: { view, write },
-      work: { images },
+      objects: { view: viewOf(name) },
+      zoneLog: { leave },
+      work: { images, evacuateReplicas: async () => undefined, letGo: () => undefined },
     });
     const { handler } = loadedImagesResource({ store, mesh, work: { images } }, clock);
     const json = async ({ method, path, body }: Request): Promise<unknown> => {
@@ -98,7 +99,13 @@ async function openZone(directory: string, names: readonly string[], engineWithB
       Object.assign(meshes.get(name)!.member(name)!.facts, { drivers: ['process'] }),
     leave: async (name: string, leavesData = false): Promise<string> => {
       const own = parts.get(name) as Parameters<typeof leaveZone>[1];
-      const left = await leaveZone(name, own, async () => undefined, clock, leavesData);
+      const left = await leaveZone(
+        name,
+        own,
+        { handle: () => assert.fail('no pod is evicted') },
+        clock,
+        leavesData,
+      );
       return left.ok ? 'left' : left.error.code;
     },
     at: (name: string): Client => clients.get(name)!,

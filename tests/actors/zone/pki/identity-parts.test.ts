@@ -98,7 +98,7 @@ describe('the list of members', () => {
       ],
     );
     const shown = listed.map(({ peer, state }) => `${peer} ${state}`);
-    assert.deepEqual(shown, ['old removed', 'new unseen']);
+    assert.deepEqual(shown, ['new unseen']);
     assert.equal(peerNamed(listed, 'ada')?.peer, 'new');
   });
 });

@@ -78,6 +78,17 @@ describe('a Compose project on simulated machines', () => {
       await database.expectWriting();
     }));
 
+  it('grows a volume that has come back from the trash in a spread namespace', () =>
+    runOnSite({ aws: 1, office: 1 }, async ({ skein, write, database }) => {
+      await skein('deploy');
+      await skein('spread shop');
+      await skein('compose down -v');
+      await skein('volumes undelete data');
+      write('compose.override.yaml', 'volumes: { data: { x-skein: { size: 2Gi } } }');
+      assert.match(await skein('deploy'), /update +volume data, 2Gi/);
+      await database.expectWriting();
+    }));
+
   it('fails at its timeout in virtual time, if a service never becomes ready', () =>
     runOnSite({ aws: 1 }, async ({ skein, skeinFails, world }) => {
       await skein('cordon aws-p01');

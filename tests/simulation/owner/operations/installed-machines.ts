@@ -2,10 +2,17 @@
 
 import { zoneHttpAdapter } from '../../../../actors/api/http/zone-http-adapter.ts';
 import type { MachineMaintenance } from '../../../../actors/node/upgrade/machine-maintenance.ts';
-import { evictThrough, leaveZone } from '../../../../actors/peer/leaving.ts';
+import { leaveZone } from '../../../../actors/peer/leaving.ts';
 import type { PeerPorts } from '../../../../actors/peer/peer-ports.ts';
 import type { PeerParts } from '../../../../actors/resources/peer-parts.ts';
-import { createSeededRandom, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { membershipEnding } from '../../../../actors/zone/pki/membership-ending.ts';
+import {
+  createSeededRandom,
+  failed,
+  ok,
+  SkeinError,
+  spawnLoop,
+} from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import type { Cluster, Life, Member } from '../../cluster.ts';
 import type { SimulatedMachine } from '../../machine.ts';
@@ -23,7 +30,7 @@ import { withWarmUp } from './warm-up-prober.ts';
 
 const BOOT_MS = 15_000;
 /** A peer that has left sends its response before it exits. */
-const EXIT_DELAY_MS = 100;
+const EXIT_DELAY_MS = 2_000;
 
 export interface InstalledMachine {
   /** The volumes of all classes. */
@@ -143,8 +150,7 @@ export function createInstalledMachines(
     leavesData: boolean,
   ): Promise<Result<void>> => {
     if (peer === undefined) return failed(new SkeinError('unavailable', 'the peer is starting'));
-    const evict = evictThrough(peer.gateway, member.name);
-    const left = await leaveZone(member.name, parts, evict, host.clock, leavesData);
+    const left = await leaveZone(member.name, parts, peer.gateway, host.clock, leavesData);
     if (!left.ok) return left;
     const cluster = clusterOf(member);
     member.standing = 'gone';
@@ -176,13 +182,21 @@ export function createInstalledMachines(
       api: {
         ...api,
         zoneHttp: zoneHttpAdapter(clock, log),
-        extras: (parts) => [
-          ...(api.extras(parts) ?? []),
-          ...hostResources(parts, {
-            ...host,
-            leave: (leavesData) => leave(member, life, parts, leavesData),
-          }),
-        ],
+        extras: (parts) => {
+          // A real peer's host runs this loop.
+          spawnLoop(
+            parts.system.spawn,
+            'membership-ending',
+            membershipEnding(parts.store, parts.mesh),
+          );
+          return [
+            ...(api.extras(parts) ?? []),
+            ...hostResources(parts, {
+              ...host,
+              leave: (leavesData) => leave(member, life, parts, leavesData),
+            }),
+          ];
+        },
       },
     };
   };

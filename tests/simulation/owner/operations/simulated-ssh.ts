@@ -1,7 +1,8 @@
 // SSH to simulated machines. It knows the scripts that inspect, install and remove a machine, and runs their `skein`
 // commands.
 
-import { FOUNDER_MARK, OWN_SKEIN } from '../../../../cli/machines/inspection.ts';
+import { FOUNDER_MARK } from '../../../../cli/machines/service/service-program.ts';
+import { OWN_SKEIN } from '../../../../cli/machines/inspection.ts';
 import type { Connections, Remote } from '../../../../cli/machines/ssh.ts';
 import { refused, unreachablePeer } from '../../../../cli/shell/failure.ts';
 import type { Laptop } from '../laptop.ts';

@@ -185,6 +185,9 @@ const restore: PlanOperation = (owner) => {
   const { savedWrites } = project;
   if (savedWrites === undefined || owner.unfinished.size > 0 || !isDatabaseFree(owner))
     return undefined;
+  // A new replicated volume needs two machines.
+  if (project.goal === 'machine' && installedMachines(owner, databaseZone(owner)).length < 2)
+    return undefined;
   project.isRestoring = true;
   let isDeleted = false;
   return {

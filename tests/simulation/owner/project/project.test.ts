@@ -5,6 +5,7 @@ import { expectPass } from '../expect-pass.ts';
 import { runSequence } from '../run-sequence.ts';
 import { formatSequence, parseSequence } from '../sequence.ts';
 import { generateProjectSequence } from './generator.ts';
+import { KEPT_PROJECT_SEQUENCES } from './kept-sequences.ts';
 
 /** The laptop's command lines with their exit codes. Fails if a check fails. */
 async function commandsOf(sequence: string): Promise<string> {
@@ -36,6 +37,9 @@ describe('the simulated owner of a project', () => {
     assert.match(commands, /^move shop --to paris => 0$/m);
     assert.match(commands, /^get nodes --zone office => 0$/m);
   });
+
+  for (const [rule, sequence] of Object.entries(KEPT_PROJECT_SEQUENCES))
+    it(`finds that ${rule}`, () => expectPass(parseSequence(sequence)));
 
   it('repeats a run exactly, although keys differ between runs', async () => {
     const sequence = parseSequence('2 project: add aws 1; deploy kill=4; again; deploy web');

@@ -1,0 +1,127 @@
+// Returns the services of a failed deployment to what ran before.
+
+import type { DeploymentStatus } from 'kubernetes-types/apps/v1.d.ts';
+import type { AppService, KubeObject } from '../translate/context.ts';
+import { idOf } from '../translate/translate.ts';
+import { revisionOf, templateOf, writesData } from '../translate/workload.ts';
+import { isChanged, isUpload, serviceNameOf } from './plan.ts';
+import { isComplete } from './progress.ts';
+import { lastAppliedOf } from './project-objects.ts';
+import { endWorkload, handoversOf, predecessorsOf } from './volume-handover.ts';
+import { cleanUp } from '../../client/waiting.ts';
+import { waitOptionally } from './optional-wait.ts';
+import type { Rollout, Tracked } from './rollout-state.ts';
+import { readVersions } from './versions.ts';
+
+const ROLLBACK_TIMEOUT_MS = 60_000;
+
+type Restored = Pick<AppService, 'key' | 'workload'>;
+
+/** Whether all pods of the workload's present template have been available. */
+const hasRolledOut = ({ status }: KubeObject): boolean =>
+  ((status as DeploymentStatus | undefined)?.conditions ?? []).some(
+    ({ reason }) => reason === 'NewReplicaSetAvailable',
+  );
+
+/**
+ * The service in the project's last version, if an unfinished deployment has changed it since. Its live objects are
+ * then no state to return to.
+ */
+function lastGood(
+  { plan }: Rollout,
+  { name, workload }: AppService,
+  recorded: readonly AppService[],
+): AppService | undefined {
+  const good = recorded.find(
+    (service) => service.name === name && idOf(service.workload) === idOf(workload),
+  );
+  const live = plan.live.get(idOf(workload));
+  const applied = live && lastAppliedOf(live);
+  if (good === undefined || live === undefined || applied === undefined || workload.kind === 'Job')
+    return undefined;
+  if (revisionOf(applied) === revisionOf(good.workload)) return undefined;
+  return writesData(live) && hasRolledOut(live) ? undefined : good;
+}
+
+/**
+ * Restores what ran before, and returns the restored services. A service that has become ready with a volume stays,
+ * because the old version may not read what the new one wrote.
+ */
+export async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly Restored[]> {
+  const { objects, app, plan } = rollout;
+  const restored: Restored[] = [];
+  const successions = app.services
+    .filter(({ name }) => tracked.has(name))
+    .flatMap((to) => predecessorsOf(plan.live, to).map((from) => ({ from, to })));
+  const all = [...handoversOf(plan.live, app), ...successions];
+  // A Job that was ended does not run again, so its successor stays.
+  const handovers = all.filter(({ from }) => from.kind !== 'Job');
+  const successorsOfJobs = all
+    .filter(({ to }) => !handovers.some((one) => one.to === to))
+    .map(({ to }) => idOf(to.workload));
+  // A volume goes back only after its new writer has ended.
+  const final = new Set<string>(successorsOfJobs);
+  for (const { from, to } of handovers.filter((one) => tracked.has(one.to.name))) {
+    if (tracked.get(to.name)!.progress.state === 'ready') final.add(idOf(from));
+    else {
+      const end = (deadline: AbortSignal): Promise<void> =>
+        endWorkload(objects, to.workload, deadline);
+      await cleanUp(objects.client, end, ROLLBACK_TIMEOUT_MS).catch(() => final.add(idOf(from)));
+    }
+  }
+  const recorded = (await readVersions(objects)).at(-1)?.services ?? [];
+  for (const service of app.services.toReversed()) {
+    const { name, workload, prerequisites } = service;
+    const state = tracked.get(name)?.progress.state;
+    if ((state === 'ready' && writesData(workload)) || final.has(idOf(workload))) continue;
+    const good = lastGood(rollout, service, recorded);
+    if (good !== undefined) {
+      for (const object of [...good.prerequisites.filter((one) => !isUpload(one)), good.workload])
+        await objects.apply(object);
+      restored.unshift(good);
+      continue;
+    }
+    const changed = [...prerequisites, ...(state === undefined ? [] : [workload])].filter(
+      (object) => isChanged(plan, object) && !isUpload(object) && object.kind !== 'Job',
+    );
+    const isNew = ![...plan.live.values()].some((object) => serviceNameOf(object) === name);
+    for (const object of isNew ? [] : changed) {
+      const live = plan.live.get(idOf(object));
+      const applied = live && lastAppliedOf(live);
+      if (live === undefined) await objects.remove(object);
+      if (live === undefined || applied === undefined) continue;
+      // After `skein rollout undo`, the running template is not the one that was applied last.
+      const template = object === workload ? { template: templateOf(live) } : {};
+      await objects.apply({ ...applied, spec: { ...applied.spec, ...template } });
+      if (object === workload) restored.unshift(service);
+    }
+  }
+  for (const from of new Set(handovers.map((one) => one.from))) {
+    const applied = lastAppliedOf(from);
+    const isRestored = restored.some(({ workload }) => idOf(workload) === idOf(from));
+    if (applied === undefined || isRestored || final.has(idOf(from))) continue;
+    await objects.apply(applied);
+    restored.push({ key: serviceNameOf(from), workload: applied });
+  }
+  return restored;
+}
+
+/** Waits until the restored services are ready, and says how that ended. */
+export async function rollbackText(
+  rollout: Rollout,
+  restored: readonly Restored[],
+): Promise<string> {
+  if (restored.length === 0) return '';
+  const { objects } = rollout;
+  const { clock } = objects.client;
+  const endMs = clock.monotonicMs() + ROLLBACK_TIMEOUT_MS;
+  const keys = restored.map(({ key }) => key).join(', ');
+  for (const { key, workload } of restored) {
+    const read = async (): Promise<KubeObject> =>
+      (await objects.get(workload.kind, workload.metadata.name)) ?? workload;
+    const timeoutMs = endMs - clock.monotonicMs();
+    if (!isComplete(await waitOptionally(rollout, read, { until: isComplete, timeoutMs })))
+      return ` Rolled back ${keys}, but ${key} is not ready yet: \`skein why\` says why.`;
+  }
+  return ` Rolled back to the previous version: ${keys}.`;
+}

@@ -1,0 +1,93 @@
+// The record that drains, reboots and removes machines, through the real commands in virtual time.
+
+import assert from 'node:assert/strict';
+import { runOnSite, type Site } from './site.ts';
+
+const MARKS = /unschedulable|reboot-pending/;
+
+const BUDGET = `apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: { name: db, namespace: shop }
+spec: { maxUnavailable: 0, selector: { matchLabels: { skein.dev/compose-service: db } } }
+`;
+
+async function deployed(site: Site): Promise<string> {
+  await site.skein('deploy');
+  await site.database.expectWriting();
+  return site.member(site.database.machine()).name;
+}
+
+const bootsOf = ({ world, machines }: Site): readonly number[] =>
+  world.machines.map(({ member }) => machines.of(member).boots);
+
+describe('a maintenance', () => {
+  it('refuses a drain that would lose a pod before it cordons anything', () =>
+    runOnSite({ aws: 2 }, async ({ skein, skeinFails, world }) => {
+      const node = world.machines[1]!.member.name;
+      await skein('create namespace shop');
+      await skein(
+        `run bare --image registry.test/db:1 --overrides {"spec":{"nodeName":"${node}"}}`,
+      );
+      assert.match(await skeinFails(`drain ${node}`), /shop\/bare has no controller/);
+      assert.doesNotMatch(await skein('get nodes -o json'), MARKS);
+      assert.match(await skein(`drain ${node} --force`), /pod\/bare evicted\n.*drained/);
+      assert.match(await skein(`drain ${node}`), /already cordoned/);
+      await skein(`uncordon ${node}`);
+      assert.doesNotMatch(await skein('get nodes -o json'), MARKS);
+    }));
+
+  it('is shown with its user, times out at a budget, and leaves the database running', () =>
+    runOnSite({ aws: 3 }, async (site) => {
+      const { skein, skeinFails, world, database } = site;
+      const node = await deployed(site);
+      site.write('budget.yaml', BUDGET);
+      await skein('apply -f budget.yaml');
+      const before = bootsOf(site);
+      const reboot = skeinFails(`machines reboot ${node} --timeout 40s`);
+      await world.sleep(15);
+      assert.match(await skein('status'), new RegExp(`reboot of ${node} .*\\S`));
+      assert.match(await reboot, /Timed out: pod shop\/db-.*disruption budget/);
+      await world.sleep(120);
+      assert.deepEqual(bootsOf(site), before);
+      assert.doesNotMatch(await skein('get nodes -o json'), MARKS);
+      assert.doesNotMatch(await skein('status'), /reboot of/);
+      await database.expectWriting();
+    }));
+
+  it('reports a reboot that the machine refuses, which then never happens', () =>
+    runOnSite({ aws: 3 }, async (site) => {
+      const { skein, skeinFails, world, machines } = site;
+      const node = await deployed(site);
+      const machine = machines.of(site.member(node));
+      machine.refusesReboots = true;
+      assert.match(await skeinFails(`machines reboot ${node}`), /did not reboot/);
+      machine.refusesReboots = false;
+      const before = bootsOf(site);
+      await world.sleep(300);
+      assert.deepEqual(bootsOf(site), before);
+      assert.doesNotMatch(await skein('get nodes -o json'), MARKS);
+      await site.database.expectWriting();
+    }));
+
+  it('keeps the cordon that a user had set before a reboot', () =>
+    runOnSite({ aws: 2 }, async ({ skein, world }) => {
+      const node = world.machines[1]!.member.name;
+      await skein(`cordon ${node}`);
+      await skein(`machines reboot ${node}`);
+      assert.match(await skein(`get node ${node}`), /SchedulingDisabled/);
+    }));
+
+  it('lets two reboots take turns', () =>
+    runOnSite({ aws: 3 }, async (site) => {
+      const { skein, world } = site;
+      await deployed(site);
+      const [, second, third] = world.machines.map(({ member }) => member.name);
+      const first = skein(`machines reboot ${second}`);
+      await world.sleep(2);
+      const waited = await skein(`machines reboot ${third}`);
+      assert.match(waited, new RegExp(`Waiting, because the reboot of ${second} by .* goes first`));
+      assert.match(await first, /rebooted/);
+      assert.deepEqual(bootsOf(site), [1, 2, 2]);
+      await site.database.expectWriting();
+    }));
+});

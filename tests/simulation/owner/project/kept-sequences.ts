@@ -1,0 +1,22 @@
+// Sequences of a project's owner that have found a fault, by the rule that was broken.
+
+export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
+  'a login outlives its first machine': '1 project: add aws 2; wait 20; remove first; look; deploy',
+  'a login outlives the loss of its first zone':
+    '1 project: add office 1; add paris 1; wait 45; protect zone; wait 20; off aws 240; wait 70; look; deploy',
+  'a login outlives the removal of its first zone':
+    '1 project: add office 1; add paris 1; wait 45; protect zone; wait 20; retire aws; look; deploy',
+  'a drain starts a replacement first':
+    '25 project single agent: add aws 1; wait 20; drain web; uncordon; remove web',
+  'a reboot goes on without its laptop':
+    '23 project: add aws 2; wait 20; reboot all kill=1; wait 120; reboot db kill=1; again',
+  'a refused reboot does not happen later':
+    '48 project: add aws 2; wait 20; refuse-reboots last 100; reboot last; wait end+15',
+  'Ctrl-C ends a maintenance whose record is changing':
+    '1 project agent: add aws 2; wait 20; move-volume first; reboot web; wait 1; backup; move-volume second; wait 15; reboot db interrupt=1; wait 15',
+  'machines that are removed at once leave one after the other':
+    '7 project: add aws 2; protect machine; wait 1; remove last &; remove db kill=2; again',
+  'a restore ends where an uninterrupted one would have':
+    '9 project: wait 20; backup kill=3; again; restore interrupt=3; again; restore kill=3; again',
+  'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
+};
