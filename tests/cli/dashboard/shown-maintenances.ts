@@ -22,14 +22,14 @@ import type { ApiServer } from '../api-server.ts';
 
 type Fixture = ApiServer['fixture'];
 
-const hostOf = ({ options: { objects }, gateway, clock }: Fixture): MaintenanceHost => ({
+const hostOf = ({ options: { objects }, gateway, clock, json }: Fixture): MaintenanceHost => ({
   nowMs: () => clock.wallMs(),
   observe: async () => ({ ...viewFacts(objects.view), surge: undefined, unplaceable: () => [] }),
   perform: async (action, maintenance) => {
     if (action.type === 'evict' || action.type === 'check-eviction')
       return performThroughApi(callOwnApi(gateway, maintenance.user), action, maintenance);
     if (action.type === 'update-node')
-      await objects.write([{ type: 'update', kind: 'Node', object: action.node }]);
+      await json('PUT', `/api/v1/nodes/${action.node.metadata.name}`, action.node);
     return { type: 'ok' };
   },
 });
