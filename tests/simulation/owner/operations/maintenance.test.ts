@@ -91,3 +91,30 @@ describe('a maintenance', () => {
       await site.database.expectWriting();
     }));
 });
+
+describe('the command line, in a zone whose upgrade from 0.4.0 is not finished', () => {
+  it('reboots, drains and removes machines itself, and takes its marks back at Ctrl-C', () =>
+    runOnSite(
+      { aws: 3 },
+      async (site) => {
+        const { skein, skeinFails, world, database } = site;
+        const node = await deployed(site);
+        await skeinFails('machines reboot --all', { interruptAfterMs: 3_000 });
+        assert.doesNotMatch(await skein('get nodes -o json'), MARKS);
+        await world.sleep(30);
+        const before = bootsOf(site);
+        await skein('machines reboot --all');
+        assert.deepEqual(
+          bootsOf(site),
+          before.map((boots) => boots + 1),
+        );
+        assert.match(await skein(`drain ${node}`), /have their data on .* only[^]*drained/);
+        await skein(`uncordon ${node}`);
+        await skein(`machines remove ${node} --yes`);
+        await database.expectWriting();
+        assert.doesNotMatch(await skein('get nodes -o json'), MARKS);
+        assert.match(await skein('get maintenances -o json'), /"items": \[\]/);
+      },
+      { level: 4 },
+    ));
+});

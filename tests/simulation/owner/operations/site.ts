@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { charterOf } from '../../../../actors/objects/federation/charter.ts';
 import type { NotifyReceiver } from '../../../../actors/zone/health/receivers/receiver.ts';
+import { NEWEST_LEVEL } from '../../../../consensus/index.ts';
 import { ok } from '../../../../runtime/index.ts';
 import type { Member } from '../../cluster.ts';
 import { raiseZones, type TiedZones } from '../../federated-zones.ts';
@@ -118,7 +119,7 @@ function allVote({ zones }: TiedZones): boolean {
 export async function runOnSite(
   sizes: Readonly<Record<string, number>>,
   script: (site: Site) => Promise<void>,
-  seed = 1,
+  { seed = 1, level = NEWEST_LEVEL }: { readonly seed?: number; readonly level?: number } = {},
 ): Promise<void> {
   const registry = createSimulatedRegistry();
   registry.publish('registry.test/db:1', { Cmd: ['simulate', 'polite'] });
@@ -128,6 +129,7 @@ export async function runOnSite(
   const notifyReceiver: NotifyReceiver = async (receiver) =>
     ok(void notifications.push(JSON.stringify(receiver)));
   const zones: TiedZones = await raiseZones(seed, sizes, {
+    level,
     geoVolumes: true,
     extendPorts,
     notifyReceiver: () => notifyReceiver,
