@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import type { VolumeArchives } from '../../actors/node/containers/volumes/volume-archives.ts';
 import type { FileCopier } from '../../actors/node/storage/moves/file-copier.ts';
-import { asSkeinError, failed, ok, wait, type Clock } from '../../runtime/index.ts';
+import { asSkeinError, failed, ok, SkeinError, wait, type Clock } from '../../runtime/index.ts';
 
 const WRITE_BYTES = 16;
 const PASS_MS = 500;
@@ -54,7 +54,11 @@ export function createSimulatedArchives(files: SimulatedFiles): VolumeArchives {
   };
 }
 
-export const createSimulatedCopier = (files: SimulatedFiles, clock: Clock): FileCopier => ({
+export const createSimulatedCopier = (
+  files: SimulatedFiles,
+  clock: Clock,
+  isFull: () => boolean,
+): FileCopier => ({
   whyUnsupported: async () => undefined,
   usedBytes: async (path) => ok(readMounted(files, path).length * WRITE_BYTES),
   serve: async (path, _request, stream) => {
@@ -64,6 +68,7 @@ export const createSimulatedCopier = (files: SimulatedFiles, clock: Clock): File
   pull: async (path, { connect }) => {
     try {
       await wait(clock, PASS_MS);
+      if (isFull()) return failed(new SkeinError('too-large', 'No space left on device'));
       const stream = await connect({});
       return ok(unpack(files, path, await text(stream.end())));
     } catch (error) {

@@ -33,6 +33,9 @@ export interface FileCopier {
   readonly usedBytes: (path: string) => Promise<Result<number>>;
   /** Sends nothing from outside the directory, whatever pods do in it meanwhile. Ends the stream. */
   readonly serve: (path: string, request: CopyRequest, stream: Duplex) => Promise<Result<void>>;
-  /** Makes the directory equal to the other side's, and flushes it. Resolves with the number of files that differed. */
+  /**
+   * Makes the directory equal to the other side's, and flushes it. Resolves with the number of files that differed.
+   * Fails with `too-large` if the disk is full.
+   */
   readonly pull: (path: string, pass: CopyPass) => Promise<Result<number>>;
 }

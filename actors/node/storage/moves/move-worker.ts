@@ -33,6 +33,8 @@ import {
 const MOUNT_INTERVAL_MS = 250;
 /** After this time, a volume that is not mounted counts as a problem. */
 const MOUNT_TIMEOUT_MS = 30_000;
+/** A disk that is full for this long ends the move. Meanwhile its trash may be emptied. */
+const FULL_TIMEOUT_MS = 30_000;
 const RETRY_MS = 2_000;
 const PROGRESS_INTERVAL_MS = 5_000;
 /** The pods are stopped once a pass is this quick, or after so many passes if they write too fast for that. */
@@ -62,6 +64,7 @@ interface Memory {
   /** When the last pass began that compared all files. */
   comparedMs?: number;
   unmountedSinceMs?: number | undefined;
+  fullSinceMs?: number | undefined;
 }
 
 /** Throws if the move has left its phase. */
@@ -221,14 +224,20 @@ async function step(
       { ...deps, key, move, paths, clock, signal: AbortSignal.any([stopped, left.signal]) },
       memory,
     );
+    memory.fullSinceMs = undefined;
     return undefined;
   } catch (error) {
     const { code, message } = asSkeinError(error);
+    const nowMs = clock.monotonicMs();
+    if (code === 'too-large') memory.fullSinceMs ??= nowMs;
+    const staysFull = code === 'too-large' && nowMs - memory.fullSinceMs! >= FULL_TIMEOUT_MS;
     const problem = {
       problem: message.slice(0, 1_000),
-      isPermanent: code === 'unsupported' || code === 'corrupt',
+      isPermanent: code === 'unsupported' || code === 'corrupt' || staysFull,
     };
-    const isKnown = progressRecords.at(key).read(store.view)?.problem === problem.problem;
+    const reported = progressRecords.at(key).read(store.view);
+    const isKnown =
+      reported?.problem === problem.problem && reported.isPermanent === problem.isPermanent;
     if (code !== 'conflict' && !isKnown)
       await report({ store, key, move }, problem).catch(() => undefined);
     return RETRY_MS;

@@ -105,8 +105,10 @@ function start(program: string, args: readonly string[], cwd: string, harmless =
       const why =
         errors.split('\n').find((line) => line !== '' && !line.includes('vanished')) ??
         `exit code ${code}`;
+      const isFull = /No space left on device|Disk quota exceeded/.test(errors);
       if (code === 0 || code === harmless) resolve();
-      else reject(new SkeinError('unavailable', `${program} failed: ${why}`));
+      else
+        reject(new SkeinError(isFull ? 'too-large' : 'unavailable', `${program} failed: ${why}`));
     });
   });
   return { child, ended, kill };

@@ -42,6 +42,8 @@ export interface InstalledMachine {
   isOn: boolean;
   /** Whether systemd refuses to reboot, as with an inhibitor lock. */
   refusesReboots: boolean;
+  /** Whether copies to its volumes fail for lack of space. */
+  isFull: boolean;
   /** The reboots that its peer has begun. */
   reboots: number;
 }
@@ -98,6 +100,7 @@ export function createInstalledMachines(
       boots: 1,
       isOn: true,
       refusesReboots: false,
+      isFull: false,
       reboots: 0,
     };
   };
@@ -176,7 +179,7 @@ export function createInstalledMachines(
         }),
         createProber: withWarmUp(pods.createProber, clock),
         images: engine.ports,
-        fileCopier: createSimulatedCopier(files, clock),
+        fileCopier: createSimulatedCopier(files, clock, () => of(member).isFull),
         replicaDevices: replicas.devices,
       },
       api: {

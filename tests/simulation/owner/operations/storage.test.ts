@@ -26,6 +26,19 @@ describe("a database's volume on simulated machines", () => {
       assert.equal(database.machine(), first);
     }));
 
+  it('stays where it is if the disk of the target is full for half a minute', () =>
+    runOnSite({ aws: 3 }, async ({ skein, skeinFails, machines, member, database }) => {
+      await skein('deploy');
+      await database.expectWriting();
+      const first = database.machine();
+      machines.of(member(otherMachine(first))).isFull = true;
+      const move = `volumes move data --to ${otherMachine(first)}`;
+      const output = await skeinFails(move, { interruptAfterMs: 45_000 });
+      assert.match(output, /^skein: .*No space left on device/m);
+      await database.expectWriting();
+      assert.equal(database.machine(), first);
+    }));
+
   it('survives the loss of its machine after `protect --survive machine`', () =>
     runOnSite({ aws: 3 }, async ({ skein, machines, member, database }) => {
       await skein('deploy');

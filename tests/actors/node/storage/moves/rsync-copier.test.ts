@@ -14,7 +14,7 @@ import type {
 } from '../../../../../actors/node/storage/moves/file-copier.ts';
 import { rsyncCopier } from '../../../../../actors/node/storage/moves/rsync-copier.ts';
 import { unwrap, type Result } from '../../../../../runtime/index.ts';
-import { skipBecause } from '../../../../skip-because.ts';
+import { needsRoot, skipBecause } from '../../../../skip-because.ts';
 
 const LISTING = `find . -printf '%p %y %m %U:%G %n %l\\n' | sort; find . -type f -printf '%p %T@ ' -exec sha256sum {} ';' | sort`;
 
@@ -67,6 +67,17 @@ describe('the rsync copier', function () {
       await once(stream.destroy(), 'close');
       assert.equal((await rsyncCopier.serve(source, request, stream)).ok, false);
     });
+
+  it('reports a full disk as such', async function () {
+    needsRoot(this);
+    execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', target]);
+    try {
+      const pulled = await pull({ type: 'copy' });
+      assert.equal(!pulled.ok && pulled.error.code, 'too-large');
+    } finally {
+      execFileSync('umount', ['--lazy', target]);
+    }
+  });
 
   it('sends only differences, and deletes what the old volume no longer has', async () => {
     shell('mkdir gone; echo a > gone/file; echo a > renamed');
