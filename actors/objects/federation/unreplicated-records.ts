@@ -26,13 +26,15 @@ const unreplicatedWriteSchema = z.object({
   isNew: z.literal(true).exactOptional(),
   /** Set for a deletion of which this zone has a record. Below format level 5, the object was merely missing. */
   isRecorded: z.literal(true).exactOptional(),
+  /** The uid of the claim that the replay has deleted in the new home zone. The record stays until the mirror shows that. */
+  deletedUid: z.string().exactOptional(),
   /** Why the write was not replayed at the new home zone; absent until a replay has been attempted. */
   why: z.string().exactOptional(),
 });
 export type UnreplicatedWrite = Readonly<z.infer<typeof unreplicatedWriteSchema>>;
 export const unreplicatedRecords = defineRecords(unreplicatedPrefix, unreplicatedWriteSchema);
 
-/** Whether a user has deleted the object in this zone, and the new home zone has yet to learn of that. */
+/** Whether a user has deleted the object in this zone, and the mirror of the new home zone does not show that yet. */
 export function awaitsDeletion(records: Pick<StoreView, 'get'>, key: ObjectKey): boolean {
   const write = unreplicatedRecords.at(storeKey(key)).read(records);
   return write !== undefined && write.after === undefined && write.why === undefined;

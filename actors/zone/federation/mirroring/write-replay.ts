@@ -142,14 +142,31 @@ async function send(
   return write({ home, key, names: { ...stored, version }, ...planned });
 }
 
+/** The uid in the home zone of the object that this zone mirrors. Undefined if it is gone or being deleted. */
+function mirroredUid({ view, records, at, key }: LocalObject): string | undefined {
+  const present: KubernetesObject | undefined = view.get(key.kind, key.namespace, key.name);
+  if (present === undefined || present.metadata?.deletionTimestamp !== undefined) return undefined;
+  return readOrigin(records, at)?.uid ?? present.metadata?.uid;
+}
+
 /** Resolves with the records to write: none to try this write again later, and undefined if the home zone is away. */
 export async function replay(
   one: Replay,
   write: ReplayWrite,
 ): Promise<readonly Change[] | undefined> {
-  const { home, isNew = false } = one.edit;
+  const { home, isNew = false, after, deletedUid } = one.edit;
+  if (deletedUid !== undefined) return mirroredUid(one) === deletedUid ? [] : [settled(one)];
+  const uid = mirroredUid(one);
   const done = await send(one, home, isNew ? planCreation(one, home) : planChange(one), write);
   if (typeof done === 'string') return [settled(one, done)];
+  // Without the record, the mirror of the deleted claim would get an empty volume here.
+  if (
+    done.ok &&
+    one.key.kind === 'PersistentVolumeClaim' &&
+    after === undefined &&
+    uid !== undefined
+  )
+    return [{ ...settled(one), value: JSON.stringify({ ...one.edit, deletedUid: uid }) }];
   if (done.ok) return [settled(one), ...(isNew ? [adopted(one, home, done.value)] : [])];
   const { code, message } = done.error;
   if (TRANSIENT_ERRORS.includes(code)) return undefined;
