@@ -3,7 +3,7 @@
 import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
-import { ownZone } from '../../objects/federation/charter.ts';
+import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import {
   primaryOf,
   REPLACES_VOLUME,
@@ -50,9 +50,14 @@ export function storageOfEntry({ origin, leastBytes = 0 }: TrashEntry): string {
 function otherPrimaryRefusal(records: StoreView, namespace: string): string | undefined {
   const { zone } = primaryOf(records, namespace) ?? {};
   const self = ownZone(records);
-  return zone === undefined || zone === self
-    ? undefined
-    : `the geo-replicated volumes of namespace ${namespace} are in zone ${zone}, and the copy is in zone ${self}: first run skein move ${namespace} --to ${self}`;
+  if (zone === undefined || zone === self || self === undefined) return undefined;
+  const { zones, leaving = [] } = charterOf(records)?.namespaces[namespace] ?? {};
+  const staying = zones?.filter((name) => !leaving.includes(name));
+  const rejoin =
+    staying === undefined || staying.includes(self)
+      ? ''
+      : `skein spread ${namespace} --over ${[...staying, self].join()}, and then `;
+  return `the geo-replicated volumes of namespace ${namespace} are in zone ${zone}, and the copy is in zone ${self}: first run ${rejoin}skein move ${namespace} --to ${self}`;
 }
 
 /** Why the claim cannot get the copy; undefined if it can. */

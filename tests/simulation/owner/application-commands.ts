@@ -36,7 +36,8 @@ const finishUndeletion: OwnerCommand = async (owner, { args: [app = ''], zone })
   if (isDone || hasNoCopy) unreplicatedDeletions.delete(app);
   if (isOver && apps.get(app) === 'undeleting' && !unreplicatedDeletions.has(app))
     apps.set(app, hasNoCopy ? 'absent' : 'created');
-  const [, advice] = /(?:first run|Run) `?skein ((?:move|spread) [\w -]+)/.exec(output) ?? [];
+  const [, advice] =
+    /(?:first run|Run) `?skein ((?:move|spread) (?:[\w -]|,\b)+)/.exec(output) ?? [];
   if (advice !== undefined) await laptop.skein(zone, advice);
   return isOver;
 };

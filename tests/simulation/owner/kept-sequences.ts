@@ -193,4 +193,9 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
       '200090 files: drop-standby files &; wait 15; drop-standby files; wait 3; isolate writer-machine 120; wait end-1; erase files; retire writer; wait 15; apply files @aws; off writer 5; wait end-1',
     found: 'the replay of a deletion removes a claim that the owner has applied again since',
   },
+  {
+    sequence:
+      '240081 files pg goal: erase pg; move paris; wait end-1; undelete pg; spread office,paris; isolate aws-p01 50; wait 15; move office @aws; wait 1; move office &; wait end-1',
+    found: '`volumes undelete` advises a move to a zone that the namespace has left',
+  },
 ];
