@@ -162,6 +162,7 @@ export type {
   ClusterFacts,
   MaintenanceAction,
 } from './objects/maintenance/maintenance-facts.ts';
+export { CORDON_OWNER } from './objects/maintenance/node-marks.ts';
 export { strandedText } from './objects/maintenance/refusals.ts';
 export {
   isMaintenanceOver,

@@ -230,18 +230,21 @@ function leaves(ports: SkeinResourceDependencies): ExtraResource {
     isOfPeer: true,
     description:
       'Drains the peer that receives the request and ends its membership. The response arrives when ' +
-      'it has left. It refuses to take the only copy of a loaded image with it, unless `spec.leaveData` is true.',
+      'it has left. It refuses to take the only copy of a loaded image with it, unless `spec.leaveData` is true. ' +
+      'If `spec.peer` is set, only the peer of that name accepts the request.',
     verbs: ['create'],
     handler: async ({ user, body }) => {
       if (user.name.startsWith(NODE_USER) && user.name !== `${NODE_USER}${ports.name}`) {
         return refuse('forbidden', `${user.name} may not remove ${ports.name} from the zone`);
       }
-      const { leaveData } = (body['spec'] ?? {}) as { readonly leaveData?: unknown };
-      const { name = ports.name } = (body['metadata'] ?? {}) as { readonly name?: unknown };
-      if (name !== ports.name)
+      const { leaveData, peer = ports.name } = (body['spec'] ?? {}) as {
+        readonly leaveData?: unknown;
+        readonly peer?: unknown;
+      };
+      if (peer !== ports.name)
         return refuse(
           'invalid',
-          `this is ${ports.name}, and not ${JSON.stringify(name)}: ask that peer`,
+          `this is ${ports.name}, and not ${JSON.stringify(peer)}: ask that peer`,
         );
       const left = await (leaving ??= ports.leave(leaveData === true));
       if (!left.ok) {

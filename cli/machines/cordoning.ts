@@ -1,9 +1,7 @@
 // Cordons and uncordons a node.
 
+import { CORDON_OWNER } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
-
-/** The annotation of a cordon that a maintenance takes back at its end. */
-export const CORDON_OWNER = 'skein.dev/cordoned-for';
 
 /** Sets spec.unschedulable, and makes the cordon the user's. False if the node already had that value. */
 export async function setUnschedulable(

@@ -30,7 +30,7 @@ export async function leaveCluster(
     ports: terminal.ports,
   });
   const requestLeave = async (): Promise<void> => {
-    const request = { metadata: { name }, spec: { leaveData: options.leavesData } };
+    const request = { spec: { peer: name, leaveData: options.leavesData } };
     await own.api.leaves.create(request, { timeoutMs: LEAVE_TIMEOUT_MS });
   };
   const first = witnesses?.includes(name) === true ? 'it gives up its vote' : 'its pods are moved';

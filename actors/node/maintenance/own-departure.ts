@@ -27,7 +27,7 @@ export function ownDepartureLoop(
       const request = openRequest();
       if (request === undefined) return undefined;
       const { name, user, leavesData } = request;
-      const body = { metadata: { name }, spec: { leaveData: leavesData } };
+      const body = { spec: { peer: name, leaveData: leavesData } };
       const { status, message } = await callAs(user)({
         method: 'POST',
         path: '/apis/skein.dev/v1/leaves',

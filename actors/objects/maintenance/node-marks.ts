@@ -8,7 +8,7 @@ import type { Maintenance } from './maintenance-record.ts';
 
 type Node = Stored<'Node'>;
 
-const CORDON_OWNER = 'skein.dev/cordoned-for';
+export const CORDON_OWNER = 'skein.dev/cordoned-for';
 /** Replacements prefer machines that have rebooted, so that they need not move again. */
 const PENDING_TAINT = 'skein.dev/reboot-pending';
 

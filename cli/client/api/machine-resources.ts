@@ -20,7 +20,7 @@ export const CURRENT_ROLLOUT = 'current';
 export const machineResources = (send: SendJson) => ({
   leaves: skeinCollection<
     unknown,
-    { readonly metadata: { readonly name: string }; readonly spec: { readonly leaveData: boolean } }
+    { readonly spec: { readonly peer: string; readonly leaveData: boolean } }
   >(send, 'Leave', 'leaves'),
   maintenances: skeinCollection<MaintenanceObject, { readonly spec: MaintenanceSpec }>(
     send,

@@ -3,6 +3,7 @@
 
 import {
   belongsTo,
+  CORDON_OWNER,
   onlyNodeOf,
   performThroughApi,
   readThroughApi,
@@ -17,7 +18,6 @@ import {
 } from '../../../actors/index.ts';
 import type { Client } from '../../client/client.ts';
 import { asFailure, isForbidden, unlessUnavailable } from '../../shell/failure.ts';
-import { CORDON_OWNER } from '../cordoning.ts';
 
 const OWN_ZONE = { isOfOwnZone: true };
 
