@@ -94,6 +94,14 @@ const nameTaken = ({ namespace, name }: UndeleteOptions): Error =>
 
 const NAME_TAKEN = 'a claim of this name exists';
 
+/** A zone that returns from an outage takes itself for the home zone for a moment, and shows what was deleted since. */
+async function hasTwoHomeZones(zones: Trash['zones'], namespace: string): Promise<boolean> {
+  const placements = await Promise.all(
+    zones.map(({ client }) => findInZone(client.api.placements(namespace), 'placement')),
+  );
+  return zones.filter(({ zone }, index) => placements[index]?.status?.home === zone).length > 1;
+}
+
 /** What is left of the deleted claim in the zones, or `NAME_TAKEN` for a claim that nobody seems to have deleted. */
 async function remainsIn(
   zones: Trash['zones'],
@@ -113,6 +121,8 @@ async function remainsIn(
     const isLeftOver = isInOtherZone(claim) && !(await isSpreadIn(client, namespace));
     holders.push({ ...zone, isLeftOver });
   }
+  if (holders.length > 0 && (await hasTwoHomeZones(zones, namespace)))
+    return `a zone has not learned that namespace ${namespace} has another home zone`;
   for (const { client } of holders.filter(({ isLeftOver }) => !isLeftOver)) {
     const path = client.api.persistentVolumeClaims(namespace).path(name);
     if ((await findOriginal(client, path)) !== undefined) return NAME_TAKEN;

@@ -198,4 +198,14 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
       '240081 files pg goal: erase pg; move paris; wait end-1; undelete pg; spread office,paris; isolate aws-p01 50; wait 15; move office @aws; wait 1; move office &; wait end-1',
     found: '`volumes undelete` advises a move to a zone that the namespace has left',
   },
+  {
+    sequence:
+      '250023 files goal: off writer 120; wait 3; start-over undelete &; wait 15; wait end-1; off writer 120; wait 60',
+    found: 'a former home zone that misses two takeovers keeps what was deleted meanwhile',
+  },
+  {
+    sequence:
+      '250166 files: off aws 120; wait 3; off writer 50; off writer 120; wait end+15; stop-peer writer-machine 5; wait 3; drop-standby files; erase files; undelete files; wait 15',
+    found: '`volumes undelete` believes a returning home zone that the deleted claim exists',
+  },
 ];

@@ -126,13 +126,16 @@ export function formerOriginals(
   takeover: Takeover,
 ): readonly Change[] {
   const { home } = takeover;
-  return rangesOf(takeover).flatMap(({ kind, prefix, known }) =>
-    rangeOf(records, prefix)
-      .filter((kv) => kv.createRevision <= known && readOrigin(records, kv.key) === undefined)
-      .filter((kv) => isMirrorable(kind, view.parsed(kv)))
-      .map((kv) => {
-        const origin = { revision: 0, home, isActedOnHere: RUNS_ONCE.has(kind) };
-        return { key: originKey(kv.key), revision: 0, value: formatOrigin(origin) };
-      }),
-  );
+  // The Namespace comes last: while it is an original, an interrupted handover is repeated.
+  return rangesOf(takeover)
+    .toReversed()
+    .flatMap(({ kind, prefix, known }) =>
+      rangeOf(records, prefix)
+        .filter((kv) => kv.createRevision <= known && readOrigin(records, kv.key) === undefined)
+        .filter((kv) => isMirrorable(kind, view.parsed(kv)))
+        .map((kv) => {
+          const origin = { revision: 0, home, isActedOnHere: RUNS_ONCE.has(kind) };
+          return { key: originKey(kv.key), revision: 0, value: formatOrigin(origin) };
+        }),
+    );
 }

@@ -21,6 +21,7 @@ import {
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { isOptionalKind, namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsAgreedBy } from '../../../objects/federation/optional-kinds.ts';
+import { hasOriginals } from '../../../objects/federation/originals.ts';
 import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
 import { ownZone, isSpreadTo, spreadOf } from '../../../objects/federation/charter.ts';
 import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
@@ -240,6 +241,15 @@ export async function mirrorZone(
     await writeHere(yieldedCreations(openReplays(objects.view, records, namespace, zone), keys));
   };
 
+  /**
+   * Runs in a former home zone whose successor has been succeeded in turn, so no zone knows what it had mirrored. All
+   * objects become mirrors, and the deletion records tell the deleted ones from those that the home zone never received.
+   */
+  const handOverAll = ({ namespace }: List, kinds: readonly KindId[]): Promise<void> => {
+    const takeover = { namespace, home: zone, known: records.revision(), kinds, knownKinds: kinds };
+    return writeHere(formerOriginals(objects.view, records, takeover));
+  };
+
   const listed = async (message: List): Promise<void> => {
     const { namespace, term, epoch, keys, isLast, isAdopting } = message;
     const list = lists.get(namespace) ?? new Map<string, { revision: number; uid: string }>();
@@ -258,6 +268,8 @@ export async function mirrorZone(
       message.kinds?.includes(kind),
     );
     if (message.known > 0) await handOver(message, kinds, list);
+    else if (message.deleted !== undefined && hasOriginals(records, namespace))
+      await handOverAll(message, kinds);
     const known = synced.get(namespace);
     const isSameLog = known === undefined || known[1] === epoch;
     const mayRollBack =
