@@ -174,16 +174,22 @@ async function prepareNamespace(
   const hasNamespace = async (client: Client): Promise<boolean> =>
     (await findInZone(client.api.namespaces, namespace)) !== undefined;
   const { spreadOver } = copy.status.origin ?? {};
-  if (isOwn || spreadOver === undefined) {
+  const useHolderAlone = async (): Promise<Client> => {
     if (!(await hasNamespace(holder))) await createNamespace(holder);
     if (!isOwn) terminal.err(`Use --zone ${copy.zone} to reach the claim.\n`);
     return holder;
-  }
-  if (await isSpreadIn(holder, namespace)) return (await isSpreadIn(own, namespace)) ? own : holder;
-  if (await hasNamespace(own))
-    throw refused(
-      `Namespace ${namespace} is not spread to zone ${copy.zone}, which has the copy. Run \`skein spread ${namespace}\` first, or add --zone ${copy.zone} to get the claim in that zone alone.`,
+  };
+  const notSpread = (zoneFlag: string): Error =>
+    refused(
+      `Namespace ${namespace} is not spread to zone ${copy.zone}, which has the copy. Run \`skein spread ${namespace}${zoneFlag}\` first, or add --zone ${copy.zone} to get the claim in that zone alone.`,
     );
+  if (isOwn || spreadOver === undefined) return useHolderAlone();
+  if (await isSpreadIn(holder, namespace)) return (await isSpreadIn(own, namespace)) ? own : holder;
+  if (await hasNamespace(own)) throw notSpread('');
+  // A new namespace would conflict with one that has stayed in another zone when its spread ended.
+  if (await hasNamespace(holder)) return useHolderAlone();
+  for (const { zone, client } of trash.zones)
+    if (await hasNamespace(client)) throw notSpread(` --zone ${zone}`);
   await createNamespace(own);
   const [{ zone: ownZone }] = trash.zones;
   const zones = [...new Set([...spreadOver, ownZone, copy.zone])];

@@ -11,6 +11,8 @@ export interface OwnerFlags {
   readonly count: number;
   /** Whether the seeds give sequences with a Compose project. */
   readonly isProject: boolean;
+  /** Whether the sequences, which must have a project, run on installed machines. */
+  readonly isInstalled: boolean;
   /** Sequences as text. If there are any, they run in place of the seeds. */
   readonly replays: readonly string[];
   readonly shrinks: boolean;
@@ -50,7 +52,8 @@ async function printShrunk(sequence: Sequence, { violation }: SequenceResult): P
 /** Whether all sequences passed. */
 export async function runOwner(flags: OwnerFlags): Promise<boolean> {
   const { seed, count, replays, shrinks, stopsAtFailure, isVerbose, logPattern } = flags;
-  const generate = flags.isProject ? generateProjectSequence : generateSequence;
+  const generate =
+    flags.isProject || flags.isInstalled ? generateProjectSequence : generateSequence;
   const sequences =
     replays.length > 0
       ? replays.map(parseSequence)
@@ -59,13 +62,17 @@ export async function runOwner(flags: OwnerFlags): Promise<boolean> {
     print: isVerbose || logPattern !== undefined ? console.log : undefined,
     logPattern: logPattern === undefined ? undefined : new RegExp(logPattern),
   };
+  // Only installed machines need the bundled program, which that module checks when it is loaded.
+  const run = flags.isInstalled
+    ? (await import('../acceptance/owner/installed-sequence.ts')).runInstalledSequence
+    : runSequence;
   const walkStart = process.cpuUsage();
   const failedSeeds: number[] = [];
   let sequenceCount = 0;
   let commandCount = 0;
   for (const sequence of sequences) {
     const start = process.cpuUsage();
-    const result = await runSequence(sequence, options);
+    const result = await run(sequence, options);
     console.log(formatResult(sequence, result, cpuSecondsSince(start)));
     sequenceCount++;
     commandCount += result.commandCount;

@@ -22,6 +22,7 @@ const { values, tokens } = parseArgs({
     charter: { type: 'boolean', default: false },
     owner: { type: 'boolean', default: false },
     project: { type: 'boolean', default: false },
+    installed: { type: 'boolean', default: false },
     replay: { type: 'string', multiple: true },
     shrink: { type: 'boolean', default: false },
     bail: { type: 'boolean', default: false },
@@ -60,6 +61,7 @@ if (values.charter) {
     seed: Number(values.seed ?? 1),
     count: Number(values.count),
     isProject: values.project,
+    isInstalled: values.installed,
     replays: values.replay ?? [],
     shrinks: values.shrink,
     stopsAtFailure: values.bail,
@@ -73,7 +75,7 @@ if (values.charter) {
    or: npm run simulate -- --mesh --seed N [--peers N] [--wan] [--scenario NAME,NAME] [--verbose]
    or: npm run simulate -- --zones 3 --seed N [--count N] [--peers N] [--minutes M] [--verbose]
    or: npm run simulate -- --owner [--seed N] [--count N] [--replay SEQUENCE] [--shrink] [--bail] [--bug NAME]
-       [--project] [--verbose] [--log REGEX]
+       [--project] [--installed] [--verbose] [--log REGEX]
    or: npm run simulate -- --charter [--seed N] [--seeds N] [--without RULE]
    or: npm run simulate -- --zone --seed N [--count N] [--observers] [--verbose]
        [--faults ${zoneFaults.join(',')}]`);

@@ -68,7 +68,7 @@ export function rebootLines(
   return [
     ...machines.slice(0, finished).map((done) => result(`${done} rebooted`)),
     ...(phase === 'draining' && names.length > 0
-      ? [note(`${name}: moving the pods of ${names.join(', ')}`)]
+      ? [note(`${name}: moving or stopping the pods of ${names.join(', ')}`)]
       : []),
     ...(phase === 'rebooting' ? [note(`${name}: rebooting`)] : []),
   ];

@@ -10,10 +10,11 @@ import { runProgram } from '../../../cli/program.ts';
 import { withTimeout, type Clock } from '../../../runtime/index.ts';
 import { recordCommand } from '../../command-coverage/command-log.ts';
 import { createSimulatedApiTransport, type Authenticate } from './simulated-api-transport.ts';
+import type { ScriptWorld } from './script-world.ts';
 import type { OwnerWorld } from './world.ts';
 
 /** An interrupted command may still wait for a response, from each peer of a zone. */
-const INTERRUPT_TIMEOUT_MS = 100_000;
+export const INTERRUPT_TIMEOUT_MS = 100_000;
 /** The API's status for a bug in a peer, and V8's messages for a bug in a command. */
 const INTERNAL_ERROR =
   /Internal error|Cannot read properties|Cannot destructure|is not (a function|iterable|defined)/i;
@@ -128,13 +129,33 @@ function createLifeline(
   };
 }
 
+interface Ending extends Pick<ProcessOptions, 'prompt' | 'isQuiet'> {
+  readonly line: string;
+  /** Undefined if the command still runs, long after Ctrl-C. */
+  readonly exitCode: number | undefined;
+  readonly output: string;
+}
+
+/** Adds the command to the transcript, and fails the run if it hangs or has met a bug. */
+export function checkEnding(
+  world: ScriptWorld,
+  { prompt, isQuiet, line, exitCode, output }: Ending,
+): void {
+  recordCommand(line.split(' '), exitCode);
+  const shown = isQuiet === true && exitCode === 0 ? '' : output.trimEnd();
+  world.note(`${prompt}$ skein ${line} => ${exitCode}${shown.replace(/^(?=.)|\n/g, '\n      ')}`);
+  if (exitCode === undefined) world.fail('hang', `skein ${line} does not end after Ctrl-C`);
+  if (INTERNAL_ERROR.test(output))
+    world.fail('internal', `skein ${line} printed: ${output.trim()}`);
+}
+
 export async function runCommandProcess(
   world: OwnerWorld,
   line: string,
   options: ProcessOptions,
 ): Promise<CommandResult> {
   const { clock } = world;
-  const { prompt, home, environment, input, interruptAfterMs, disturbance } = options;
+  const { home, environment, input, interruptAfterMs, disturbance } = options;
   const [kill, interrupt] = [new AbortController(), new AbortController()];
   setMaxListeners(0, kill.signal);
   const lifeline = createLifeline(disturbance, { kill, interrupt });
@@ -168,12 +189,7 @@ export async function runCommandProcess(
   const ended = disturbance?.type === 'kill' ? Promise.race([running, killed]) : running;
   const exitCode = await withTimeout(clock, interruptAfterMs + INTERRUPT_TIMEOUT_MS, ended);
   ctrlC.cancel();
-  recordCommand(line.split(' '), exitCode);
-  const shown = options.isQuiet === true && exitCode === 0 ? '' : output.trimEnd();
-  world.note(`${prompt}$ skein ${line} => ${exitCode}${shown.replace(/^(?=.)|\n/g, '\n      ')}`);
-  if (exitCode === undefined) world.fail('hang', `skein ${line} does not end after Ctrl-C`);
-  if (INTERNAL_ERROR.test(output))
-    world.fail('internal', `skein ${line} printed: ${output.trim()}`);
+  checkEnding(world, { ...options, line, exitCode, output });
   return {
     isDone: exitCode === 0,
     output,

@@ -1,39 +1,33 @@
 // The faults of a sequence. Each is written `NAME TARGET… SECONDS`, and ends by itself while later steps run.
 
 import type { EndOutage, Outages } from './outages.ts';
-import type { Machine, OwnerWorld } from './world.ts';
+import type { ScriptWorld } from './script-world.ts';
+import type { Machine } from './world.ts';
 
-interface FaultContext {
-  readonly outages: Outages;
-  readonly all: readonly Machine[];
+export type Fault<M> = (target: readonly M[], other: readonly M[]) => readonly EndOutage[];
+
+export function simulatedFaults(
+  outages: Outages,
+  all: readonly Machine[],
+): Readonly<Record<string, Fault<Machine>>> {
+  const cutOneWay: Fault<Machine> = (target, other) =>
+    target.flatMap((from) =>
+      other.filter((to) => !target.includes(to)).map((to) => outages.cut(from, to)),
+    );
+  const cutBothWays: Fault<Machine> = (target, other) => {
+    const outside = other.filter((machine) => !target.includes(machine));
+    return [...cutOneWay(target, outside), ...cutOneWay(outside, target)];
+  };
+  return {
+    off: (target) => target.map(outages.powerOff),
+    crash: (target) => target.map(outages.crash),
+    'stop-peer': (target) => target.map(outages.stop),
+    freeze: (target) => target.map(outages.freeze),
+    isolate: (target) => cutBothWays(target, all),
+    cut: cutBothWays,
+    'one-way': cutOneWay,
+  };
 }
-
-type Machines = readonly Machine[];
-export type Fault = (
-  context: FaultContext,
-  target: Machines,
-  other: Machines,
-) => readonly EndOutage[];
-
-const cutOneWay: Fault = ({ outages }, target, other) =>
-  target.flatMap((from) =>
-    other.filter((to) => !target.includes(to)).map((to) => outages.cut(from, to)),
-  );
-
-const cutBothWays: Fault = (context, target, other) => {
-  const outside = other.filter((machine) => !target.includes(machine));
-  return [...cutOneWay(context, target, outside), ...cutOneWay(context, outside, target)];
-};
-
-const FAULTS: Readonly<Record<string, Fault>> = {
-  off: ({ outages }, target) => target.map(outages.powerOff),
-  crash: ({ outages }, target) => target.map(outages.crash),
-  'stop-peer': ({ outages }, target) => target.map(outages.stop),
-  freeze: ({ outages }, target) => target.map(outages.freeze),
-  isolate: (context, target) => cutBothWays(context, target, context.all),
-  cut: cutBothWays,
-  'one-way': cutOneWay,
-};
 
 export interface Faults {
   readonly has: (name: string) => boolean;
@@ -44,25 +38,23 @@ export interface Faults {
   readonly endAll: () => void;
 }
 
-export function createFaults(
-  world: OwnerWorld,
-  outages: Outages,
-  more: Readonly<Record<string, Fault>> = {},
+export function createFaults<M extends Pick<Machine, 'name' | 'zone'>>(
+  world: ScriptWorld,
+  machines: readonly M[],
+  known: Readonly<Record<string, Fault<M>>>,
 ): Faults {
-  const known = { ...FAULTS, ...more };
-  const { clock, machines } = world;
+  const { clock } = world;
   /** The function that ends each active fault, with the time at which it is due. */
   const active = new Map<() => void, number>();
-  const machinesOf = (target: string | undefined): Machines =>
-    machines.filter(({ zone, member }) => zone === target || member.name === target);
+  const machinesOf = (target: string | undefined): readonly M[] =>
+    machines.filter(({ zone, name }) => zone === target || name === target);
 
   return {
     has: (name) => Object.hasOwn(known, name),
     begin: (name, args) => {
       const [target, other] = args.slice(0, -1);
       const durationMs = Number(args.at(-1)) * 1_000;
-      const ends =
-        known[name]?.({ outages, all: machines }, machinesOf(target), machinesOf(other)) ?? [];
+      const ends = known[name]?.(machinesOf(target), machinesOf(other)) ?? [];
       const end = (): void => {
         world.note(`end of: ${name} ${args.join(' ')}`);
         timer.cancel();

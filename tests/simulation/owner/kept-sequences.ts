@@ -208,4 +208,9 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
       '250166 files: off aws 120; wait 3; off writer 50; off writer 120; wait end+15; stop-peer writer-machine 5; wait 3; drop-standby files; erase files; undelete files; wait 15',
     found: '`volumes undelete` believes a returning home zone that the deleted claim exists',
   },
+  {
+    sequence:
+      '260065 files pg: unspread; wait 15; spread aws,office,paris; wait 15; erase files; undelete files @paris &; unspread &; wait 10',
+    found: '`volumes undelete` creates a second namespace in a zone that the first one has left',
+  },
 ];

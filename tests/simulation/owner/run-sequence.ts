@@ -5,20 +5,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createZoneChooser } from './cluster-views.ts';
 import { checkData } from './data-checker.ts';
-import { createFaults } from './faults.ts';
+import { createFaults, simulatedFaults } from './faults.ts';
 import { openLaptop } from './laptop.ts';
 import { createOutages } from './outages.ts';
 import type { Owner } from './owner.ts';
 import { performSteps, recover, setUp } from './script.ts';
 import type { Sequence } from './sequence.ts';
-import {
-  openWorld,
-  type OwnerScript,
-  type OwnerWorld,
-  type ScriptOptions,
-  type Violation,
-} from './world.ts';
-import { openProjectOwner } from './project/script.ts';
+import { openWorld, type OwnerScript, type OwnerWorld, type ScriptOptions } from './world.ts';
+import type { Violation } from './script-world.ts';
+import { projectScript } from './project/script.ts';
+import { openSimulatedSite } from './project/simulated-site.ts';
 
 export interface RunOptions {
   /** Receives the transcript: steps, commands with their output, and starts of containers. */
@@ -68,7 +64,11 @@ async function openZoneOwner(
     undoSteps: new Set(),
     retiredZones,
   };
-  const faults = createFaults(world, owner.outages);
+  const faults = createFaults(
+    world,
+    world.machines,
+    simulatedFaults(owner.outages, world.machines),
+  );
   return {
     world,
     commandCount: owner.laptop.commandCount,
@@ -80,6 +80,11 @@ async function openZoneOwner(
       await recover(owner);
     },
   };
+}
+
+async function openProjectOwner(sequence: Sequence, options: ScriptOptions): Promise<OwnerScript> {
+  const site = await openSimulatedSite(sequence.seed, options);
+  return { world: site.world, commandCount: site.commandCount, run: projectScript(site, sequence) };
 }
 
 export async function runSequence(

@@ -1,11 +1,12 @@
 // The owner's zones, and the loop that advances virtual time while the owner's script runs.
 
 import type { PeerTimeouts } from '../../../actors/peer/peer-options.ts';
-import { wait, type Clock, type Random } from '../../../runtime/index.ts';
+import type { Random } from '../../../runtime/index.ts';
 import { call, type ApiAnswer } from '../api-client.ts';
 import type { Cluster, Member } from '../cluster.ts';
 import { raiseZones, type TiedZones } from '../federated-zones.ts';
 import { ZONES, type Sequence, type Setup } from './sequence.ts';
+import { createScriptWorld, type ScriptWorld } from './script-world.ts';
 import { watchRealWork } from './real-work.ts';
 
 /** Longer than every failover, so that events keep the order that they have in production. */
@@ -15,42 +16,19 @@ export const SHORT_STANDBY_TIMEOUT_MS = 70_000;
 const LONG_DUTY_LEASE_MS = 60_000;
 
 export interface Machine {
+  readonly name: string;
   readonly zone: string;
   readonly cluster: Cluster;
   readonly member: Member;
 }
 
-export interface Violation {
-  /** The name of the check that failed. */
-  readonly check: string;
-  readonly message: string;
-}
-
-export interface OwnerWorld {
+/** Its `run` advances virtual time. */
+export interface OwnerWorld extends ScriptWorld {
   readonly zones: TiedZones;
   readonly machines: readonly Machine[];
-  /** The true time, which no fault stops. */
-  readonly clock: Clock;
   readonly random: Random;
-  readonly sleep: (seconds: number) => Promise<void>;
-  /** Polls the condition. False if it does not hold in time. */
-  readonly waitFor: (
-    holds: () => boolean,
-    timeoutSeconds: number,
-    pollSeconds?: number,
-  ) => Promise<boolean>;
-  /** Calls `act` at intervals until the run ends. */
-  readonly every: (seconds: number, act: () => Promise<void> | void) => void;
   /** Reads from a zone's public API. The status is 0 if no peer responds. */
   readonly get: (zone: string, path: string) => Promise<ApiAnswer>;
-  /** Lets a task run beside the script. An error of the task ends the run. */
-  readonly spawn: (task: Promise<unknown>) => void;
-  /** Ends the run with a violation. */
-  readonly fail: (check: string, message: string) => void;
-  /** Adds a line to the transcript. */
-  readonly note: (text: string) => void;
-  /** Advances virtual time until the script has ended or a check has failed. */
-  readonly run: (script: () => Promise<void>) => Promise<Violation | undefined>;
 }
 
 export interface ScriptOptions extends Pick<WorldOptions, 'print'> {
@@ -65,7 +43,6 @@ export interface OwnerScript {
   readonly commandCount: () => number;
 }
 
-const POLL_SECONDS = 0.5;
 const RUN_LIMIT_MS = 24 * 3_600_000;
 const NO_ANSWER: ApiAnswer = { status: 0, body: undefined, warnings: [] };
 
@@ -100,24 +77,8 @@ export function createWorld(
 ): OwnerWorld {
   const { simulation } = zones.world;
   const { clock, random } = simulation.peer('owner');
-  const errors: unknown[] = [];
-  let violation: Violation | undefined;
 
-  const sleep = (seconds: number): Promise<void> => wait(clock, seconds * 1_000);
-  const spawn = (task: Promise<unknown>): void => void task.catch((error) => errors.push(error));
-  const note = (text: string): void =>
-    print?.(`[${(simulation.nowMs() / 1_000).toFixed(1)}] ${text}`);
-  const repeat = async (seconds: number, act: () => Promise<void> | void): Promise<void> => {
-    for (;;) {
-      await sleep(seconds);
-      await act();
-    }
-  };
-
-  const run: OwnerWorld['run'] = async (script) => {
-    let isDone = false;
-    spawn(script().then(() => (isDone = true)));
-    const hasEnded = (): boolean => isDone || violation !== undefined || errors.length > 0;
+  const advanceUntil = async (hasEnded: () => boolean): Promise<void> => {
     const realWork = usesFiles ? watchRealWork() : undefined;
     const until = (): boolean => hasEnded() || realWork?.isRunning() === true;
     try {
@@ -129,36 +90,20 @@ export function createWorld(
     } finally {
       realWork?.stopWatching();
     }
-    if (errors.length > 0) throw errors[0];
-    return violation;
   };
 
   return {
+    ...createScriptWorld({ clock, nowMs: simulation.nowMs, advanceUntil, print }),
     zones,
     machines: [...zones.zones].flatMap(([zone, cluster]) =>
-      cluster.members().map((member) => ({ zone, cluster, member })),
+      cluster.members().map((member) => ({ name: member.name, zone, cluster, member })),
     ),
-    clock,
     random,
-    sleep,
-    waitFor: async (holds, timeoutSeconds, pollSeconds = POLL_SECONDS) => {
-      for (let waited = 0; !holds() && waited < timeoutSeconds; waited += pollSeconds)
-        await sleep(pollSeconds);
-      return holds();
-    },
-    every: (seconds, act) => spawn(repeat(seconds, act)),
     get: async (zone, path) => {
       const [member] = zones.of(zone).up();
       return member === undefined
         ? NO_ANSWER
         : call(zones.of(zone), member, { method: 'GET', path });
     },
-    spawn,
-    fail: (check, message) => {
-      note(`${check}: ${message}`);
-      violation ??= { check, message };
-    },
-    note,
-    run,
   };
 }

@@ -1,7 +1,7 @@
 // The Compose commands in virtual time: builds, rollouts and rollbacks, with Ctrl-C and lost machines.
 
 import assert from 'node:assert/strict';
-import { createFaults } from '../faults.ts';
+import { createFaults, simulatedFaults } from '../faults.ts';
 import { createOutages } from '../outages.ts';
 import { runOnSite } from './site.ts';
 
@@ -65,7 +65,11 @@ describe('a Compose project on simulated machines', () => {
     runOnSite({ aws: 1, office: 1, paris: 1 }, async ({ skein, database, world }) => {
       await skein('deploy');
       await skein('protect shop --survive zone');
-      const faults = createFaults(world, createOutages(world));
+      const faults = createFaults(
+        world,
+        world.machines,
+        simulatedFaults(createOutages(world), world.machines),
+      );
       faults.begin('isolate', ['aws', '600']);
       await world.sleep(15);
       assert.match(await skein('delete deployment web'), /only zone aws has this write/);

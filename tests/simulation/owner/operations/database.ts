@@ -1,21 +1,17 @@
 // The database of a site: writes once a second wherever it runs, and checks each of its starts.
 
-import assert from 'node:assert/strict';
 import { collectLossReports } from '../loss-reports.ts';
 import type { Machine, OwnerWorld } from '../world.ts';
 import { watchWriters, type Writer } from '../writers.ts';
 import type { InstalledMachines } from './installed-machines.ts';
 
-const RECOVERY_TIMEOUT_SECONDS = 180;
-
-export interface Database {
+export interface Database<M = Machine> {
   /** The name of the machine on which it runs now. */
   readonly machine: () => string | undefined;
   /** The machine on which it started last. */
-  readonly lastMachine: () => Machine | undefined;
+  readonly lastMachine: () => M | undefined;
   /** Whether it acknowledges another write in time. Each start has already been checked for all earlier writes. */
   readonly writesWithin: (seconds: number) => Promise<boolean>;
-  readonly expectWriting: () => Promise<void>;
   /** Its acknowledged writes. */
   readonly writes: () => readonly number[];
   /** The owner gives up all other writes, as by a restore. */
@@ -61,8 +57,6 @@ export function watchDatabase(world: OwnerWorld, machines: InstalledMachines): D
     machine: () => writers()[0]?.machine.member.name,
     lastMachine: () => lastMachine,
     writesWithin,
-    expectWriting: async () =>
-      assert.ok(await writesWithin(RECOVERY_TIMEOUT_SECONDS), 'the database does not write'),
     writes: () => acknowledged,
     keepOnly: (writes) => (acknowledged = writes),
   };

@@ -1,4 +1,4 @@
-// Gives simulated machines what `skein install` gives real ones: images, all storage classes, moves and reboots.
+// Gives simulated machines what `skein install` gives real ones: images, all storage classes, moves, reboots and upgrades.
 
 import { zoneHttpAdapter } from '../../../../actors/api/http/zone-http-adapter.ts';
 import type { MachineMaintenance } from '../../../../actors/node/upgrade/machine-maintenance.ts';
@@ -26,6 +26,7 @@ import { createSimulatedLoadedBlobs } from './simulated-blobs.ts';
 import { createSimulatedImageEngine, type SimulatedImageEngine } from './simulated-image-engine.ts';
 import type { SimulatedRegistry } from './simulated-registry.ts';
 import { createSimulatedReplicaDevices, type MachineDevices } from './simulated-replica-devices.ts';
+import { createSupervisor, type Supervisor } from './simulated-supervisor.ts';
 import { withWarmUp } from './warm-up-prober.ts';
 
 const BOOT_MS = 15_000;
@@ -38,6 +39,7 @@ export interface InstalledMachine {
   readonly engine: SimulatedImageEngine;
   readonly replicas: MachineDevices;
   readonly releases: MachineMaintenance['blobs'];
+  readonly supervisor: Supervisor;
   boots: number;
   isOn: boolean;
   /** Whether systemd refuses to reboot, as with an inhibitor lock. */
@@ -90,13 +92,23 @@ export function createInstalledMachines(
   const addReplicaDevices = createSimulatedReplicaDevices(createSeededRandom(`replicas ${seed}`));
   const machines = new Map<Member, InstalledMachine>();
 
-  const install = ({ name, machine }: Member): InstalledMachine => {
+  const install = (member: Member): InstalledMachine => {
+    const { name, machine } = member;
     const replicas = addReplicaDevices(name);
+    const releases = createSimulatedLoadedBlobs();
+    const supervisor = createSupervisor({
+      createClock: () => clusterOf(member).simulation.peer(`supervisor of ${name}`).clock,
+      blobs: releases,
+      isOn: () => of(member).isOn,
+      stopPeer: () => clusterOf(member).stop(member),
+      startPeer: () => clusterOf(member).start(member),
+    });
     return {
       files: combineFiles([machine.volumes.files, geoFiles(machine), replicas.files]),
       engine: createSimulatedImageEngine(registry),
       replicas,
-      releases: createSimulatedLoadedBlobs(),
+      releases,
+      supervisor,
       boots: 1,
       isOn: true,
       refusesReboots: false,
@@ -132,14 +144,12 @@ export function createInstalledMachines(
 
   const maintenanceOf = (member: Member): MachineMaintenance => ({
     rebootRefusal: undefined,
-    upgradeRefusal: 'a simulated peer has no executable',
+    upgradeRefusal: undefined,
     architecture: 'x64',
     boot: `${member.name}/${of(member).boots}`,
     blobs: of(member).releases,
-    executable: async () => ({ digest: '', installedAtMs: 0 }),
+    ...of(member).supervisor,
     readExecutable: () => undefined,
-    lastUpgrade: async () => undefined,
-    install: async () => failed(new SkeinError('unsupported', 'upgrades are not simulated')),
     reboot: async () =>
       of(member).refusesReboots
         ? failed(new SkeinError('forbidden', 'Operation inhibited'))
@@ -172,7 +182,11 @@ export function createInstalledMachines(
       machine: { ...machine, description, maintenance },
       pods: {
         ...pods,
-        createDriver: (range) => engine.withImages(pods.createDriver(range)),
+        createDriver: (range) => ({
+          ...engine.withImages(pods.createDriver(range)),
+          // A volume is read in one instant, so no write can fall into a freeze.
+          freeze: async () => ({ thaw: async () => undefined }),
+        }),
         createVolumeDisk: (driver) => ({
           ...pods.createVolumeDisk(driver),
           archives: createSimulatedArchives(files),

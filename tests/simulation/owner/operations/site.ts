@@ -49,7 +49,7 @@ export interface Site {
   readonly world: OwnerWorld;
   readonly machines: InstalledMachines;
   readonly member: (name: string | undefined) => Member;
-  readonly database: Database;
+  readonly database: Database & { readonly expectWriting: () => Promise<void> };
   /** The receiver of each alert notification so far, as JSON. */
   readonly notifications: readonly string[];
   /** Resolves with the output. Fails the test unless the command succeeds. */
@@ -74,6 +74,7 @@ function createSite(
     connections: createSimulatedSsh(world, { machines, root, install }),
     interruptAfterMs: () => nextInterruptMs,
   });
+  const database = watchDatabase(world, machines);
   const expecting =
     (success: boolean): Site['skein'] =>
     async (line, { zone = firstZone, interruptAfterMs = COMMAND_TIMEOUT_MS } = {}) => {
@@ -92,7 +93,14 @@ function createSite(
     member: (name) =>
       world.machines.find(({ member }) => member.name === name)?.member ??
       assert.fail(`there is no machine ${name}`),
-    database: watchDatabase(world, machines),
+    database: {
+      ...database,
+      expectWriting: async () =>
+        assert.ok(
+          await database.writesWithin(SETTLE_TIMEOUT_SECONDS),
+          'the database does not write',
+        ),
+    },
     skein: expecting(true),
     skeinFails: expecting(false),
     write: (name, text) => writeFileSync(join(home, name), text),

@@ -82,11 +82,18 @@ async function runAttempt(
   await followRemedies(owner);
 }
 
+export function dropObsolete({ unfinished, running }: ProjectOwner): void {
+  for (const operation of unfinished)
+    if (operation.isObsolete?.() === true && !running.has(operation)) unfinished.delete(operation);
+}
+
 export function createAttempts(owner: ProjectOwner): Attempt {
   const { world, unfinished, running } = owner;
   const current = new Set<Circumstances>();
   return async (operation, disturbance) => {
     if (running.has(operation)) return;
+    if (operation.isObsolete?.() === true) return void unfinished.delete(operation);
+    dropObsolete(owner);
     const circumstances = { startMs: world.clock.monotonicMs(), hadCompany: false };
     unfinished.add(operation);
     running.add(operation);

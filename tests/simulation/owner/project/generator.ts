@@ -33,6 +33,12 @@ const OPERATIONS: readonly StepKind[] = [
   { weight: 2, make: (among) => [`move-volume ${among('first', 'second', 'last')}`] },
   { weight: 1, make: () => ['backup'] },
   { weight: 2, make: () => ['backup', 'restore'] },
+  { weight: 1, make: (among) => [`restart ${among('db', 'web')}`] },
+  { weight: 1, make: (among) => [among('down', 'down undeploy')] },
+  { weight: 1, make: () => ['erase'] },
+  { weight: 1, make: (among) => [`lose ${among(...MACHINES)}`] },
+  { weight: 3, make: (among) => [among('upgrade', 'upgrade', 'upgrade crashing')] },
+  { weight: 1, make: (among) => ['upgrade &', `wait ${among(3, 15)}`, 'cancel-upgrade'] },
 ];
 
 const ZONE_OPERATIONS: readonly StepKind[] = [
@@ -84,9 +90,11 @@ const WRITE_COUNTS: Readonly<Record<string, number>> = {
   protect: 6,
   reboot: 8,
   remove: 8,
+  down: 8,
+  erase: 5,
 };
 
-const OPERATION_STEP = /^(?!wait|look|doctor|off|crash|stop-peer|refuse-reboots)/;
+const OPERATION_STEP = /^(?!wait|look|doctor|off|crash|stop-peer|refuse-reboots).*[^&]$/;
 
 /** Cuts the command short after one of its first writes, and mostly repeats it, or lets it run beside the next. */
 function vary(random: Random, among: Among, text: string): readonly string[] {

@@ -3,41 +3,32 @@
 import { existsSync } from 'node:fs';
 import { usualLoginFile } from '../../../../cli/client/kubeconfig/login-files.ts';
 import { ZONES } from '../sequence.ts';
-import {
-  databaseZone,
-  installedMachines,
-  installedZones,
-  zoneFlag,
-  type ProjectOwner,
-} from './project-owner.ts';
+import { databaseZone, installedZones, zoneFlag, type ProjectOwner } from './project-owner.ts';
 
 /** A failure that lasts this long is not due to an election. */
 const RETRY_SECONDS = 20;
 /** The time that `doctor` has to notice a stopped workload. */
 const DIAGNOSIS_SECONDS = 60;
 
-/** Whether a leader of the zone runs, with a majority of its voters. */
-const hasQuorum = (owner: ProjectOwner, zone: string): boolean => {
-  const peers = installedMachines(owner, zone).filter(
-    ({ member }) => member.life?.peer !== undefined,
-  );
-  const statuses = peers.map(({ member }) => member.life?.peer?.store.status());
-  const { voters = [] } = statuses.find((status) => status?.role === 'leader') ?? {};
-  return peers.filter(({ member }) => voters.includes(member.name)).length > voters.length / 2;
-};
+async function keepsQuorum({ world, hasQuorum }: ProjectOwner, zone: string): Promise<boolean> {
+  const endMs = world.clock.monotonicMs() + RETRY_SECONDS * 1_000;
+  while (world.clock.monotonicMs() < endMs) {
+    if (!(await hasQuorum(zone))) return false;
+    await world.sleep(0.5);
+  }
+  return true;
+}
 
 export async function checkReach(owner: ProjectOwner): Promise<void> {
-  const { world, skein, home } = owner;
+  const { world, skein, home, hasQuorum } = owner;
   if (!existsSync(usualLoginFile(home))) return;
   for (const zone of installedZones(owner)) {
     // A zone gives the laptop its rights in the last step of `machines add`.
     if ([...owner.unfinished].some(({ line }) => line.includes(`add ${zone}-p01`))) continue;
     const flag = owner.removedZones.has(ZONES[0]) ? ` --zone ${zone}` : zoneFlag(zone);
     const fails = async (): Promise<boolean> =>
-      hasQuorum(owner, zone) && !(await skein(`get nodes${flag}`)).isDone && hasQuorum(owner, zone);
-    if (!(await fails())) continue;
-    const losesQuorum = await world.waitFor(() => !hasQuorum(owner, zone), RETRY_SECONDS);
-    if (!losesQuorum && (await fails()))
+      (await hasQuorum(zone)) && !(await skein(`get nodes${flag}`)).isDone && hasQuorum(zone);
+    if ((await fails()) && (await keepsQuorum(owner, zone)) && (await fails()))
       world.fail('lockout', `zone ${zone} has a quorum, and the laptop cannot reach it`);
   }
 }
@@ -48,7 +39,7 @@ export async function checkDoctor(owner: ProjectOwner): Promise<void> {
   const isDown = (service: string): boolean => services.machinesOf(service).length === 0;
   const isWanted = (): boolean =>
     project.workingVersion !== undefined &&
-    !project.isRestoring &&
+    !project.isStopped &&
     !project.mayBeBroken &&
     remedies.size === 0;
   const down = ['db', 'web'].find(isDown);

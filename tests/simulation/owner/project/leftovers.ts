@@ -1,26 +1,19 @@
 // What operations have left behind in the site, once all of them are over.
 
-import type { Node, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
-import { CLAIM } from './project-files.ts';
-import {
-  CLAIMS_PATH,
-  installedMachines,
-  installedZones,
-  listObjects,
-  type ProjectOwner,
-} from './project-owner.ts';
-import { serviceOfPod } from './running-services.ts';
+import type { Node } from 'kubernetes-types/core/v1.d.ts';
+import { CLAIM, serviceOfPod } from './project-files.ts';
+import { installedMachines, installedZones, type ProjectOwner } from './project-owner.ts';
 
 async function leftoversIn(owner: ProjectOwner, zone: string): Promise<readonly string[]> {
-  const installed = installedMachines(owner, zone).map(({ member }) => member.name);
+  const installed = installedMachines(owner, zone).map(({ name }) => name);
   const ofNode = ({ metadata: { name = '' } = {}, spec }: Node): readonly string[] => {
     if (!installed.includes(name)) return [`node ${name}`];
     if (spec?.unschedulable === true) return [`the cordon of ${name}`];
     return (spec?.taints ?? []).map(({ key }) => `the taint ${key} of ${name}`);
   };
-  const nodes = await listObjects<Node>(owner, zone, '/api/v1/nodes');
-  const pods = await listObjects<Pod>(owner, zone, '/api/v1/pods');
-  const claims = await listObjects<PersistentVolumeClaim>(owner, zone, CLAIMS_PATH);
+  const nodes = await owner.list(zone, 'nodes');
+  const pods = await owner.list(zone, 'pods');
+  const claims = await owner.list(zone, 'persistentvolumeclaims');
   return [
     ...nodes.flatMap(ofNode),
     ...pods.flatMap(({ metadata: { name = '' } = {} }) =>

@@ -1,26 +1,24 @@
 // The owner's operations on machines and zones.
 
-import type { Node } from 'kubernetes-types/core/v1.d.ts';
-import { hasService } from '../operations/installed-machines.ts';
-import type { Machine } from '../world.ts';
-import { ARCHIVE } from './bare-site.ts';
+import { archiveOf, FIRST_RELEASE, type SiteMachine } from './site.ts';
 import {
   alternativesTo,
   chooseMachine,
   databaseZone,
   installedMachines,
   installedZones,
-  listObjects,
   zoneFlag,
   type PlanOperation,
   type ProjectOwner,
 } from './project-owner.ts';
 
+import { SETTLE_SECONDS } from './site-faults.ts';
+
 const TIMEOUT_FLAG = '--timeout 90s';
 const EVACUATION_SECONDS = 30;
 
-const namesOf = (machines: readonly Machine[]): readonly string[] =>
-  machines.map(({ member }) => member.name);
+const namesOf = (machines: readonly SiteMachine[]): readonly string[] =>
+  machines.map(({ name }) => name);
 
 /** Whether pods may leave a machine: nothing holds them, and the owner's own cordons are not in the way. */
 const mayEvict = ({ parts, cordoned, project }: ProjectOwner): boolean =>
@@ -29,18 +27,18 @@ const mayEvict = ({ parts, cordoned, project }: ProjectOwner): boolean =>
 /** `add ZONE COUNT` */
 const add: PlanOperation = (owner, [zone = '', count]) => {
   const planned = [...owner.unfinished].map(({ line }) => line).join(' ');
-  const added = owner.world.machines
-    .filter((machine) => machine.zone === zone && !hasService(machine.member))
-    .filter(({ member }) => !planned.includes(member.name))
+  const added = owner.machines
+    .filter((machine) => machine.zone === zone && machine.state() === 'bare')
+    .filter(({ name }) => !planned.includes(name))
     .slice(0, Number(count));
   const isFounded = installedMachines(owner, zone).length > 0;
   if (added.length === 0 || (!isFounded && !namesOf(added).includes(`${zone}-p01`)))
     return undefined;
   return {
-    line: `machines add ${namesOf(added).join(' ')} --zone ${zone} --archive ${ARCHIVE}`,
+    line: `machines add ${namesOf(added).join(' ')} --zone ${zone} --archive ${archiveOf(FIRST_RELEASE)}`,
     isPossible: () => true,
     brokenPromise: async () => {
-      const missing = added.filter(({ member }) => member.life?.peer === undefined);
+      const missing = added.filter(({ runsPeer }) => !runsPeer());
       return missing.length > 0 ? `no peer runs on ${namesOf(missing).join()}` : undefined;
     },
   };
@@ -48,8 +46,8 @@ const add: PlanOperation = (owner, [zone = '', count]) => {
 
 const remove: PlanOperation = (owner, [word]) => {
   const machine = chooseMachine(owner, word);
-  if (machine === undefined) return undefined;
-  const { name } = machine.member;
+  if (machine === undefined || owner.project.isInTrash) return undefined;
+  const { name } = machine;
   return {
     line: `machines remove ${name} --yes${zoneFlag(machine.zone)}`,
     isPlanned: true,
@@ -58,15 +56,41 @@ const remove: PlanOperation = (owner, [word]) => {
       mayEvict(owner) &&
       owner.project.goal === 'nothing' &&
       alternativesTo(owner, machine).length > 0,
-    brokenPromise: async () =>
-      owner.ssh.isPurged(machine) ? undefined : `${name} still has Skein`,
+    brokenPromise: async () => (machine.state() === 'gone' ? undefined : `${name} still has Skein`),
+  };
+};
+
+/** A machine dies, at a moment when the site should survive that. */
+const lose: PlanOperation = (owner, [word]) => {
+  const { world, faults, database, project } = owner;
+  const machine = chooseMachine(owner, word);
+  if (machine === undefined) return undefined;
+  const { name, zone } = machine;
+  const isSpare = (): boolean =>
+    faults.isCalmSince(world.clock.monotonicMs()) &&
+    owner.unfinished.size === 1 &&
+    alternativesTo(owner, machine).length >= 2 &&
+    database.machine() !== undefined &&
+    (database.machine() !== name || project.reachedGoal === 'machine');
+  return {
+    line: `peers remove ${name}${zoneFlag(zone)}`,
+    prepare: async () => {
+      if (machine.state() === 'gone') return true;
+      await world.sleep(SETTLE_SECONDS);
+      if (!isSpare()) return false;
+      faults.begin('destroy', [name, '0']);
+      owner.cordoned.delete(name);
+      await world.sleep(SETTLE_SECONDS);
+      return true;
+    },
+    isPossible: () => true,
   };
 };
 
 const drain: PlanOperation = (owner, [word]) => {
   const machine = chooseMachine(owner, word);
   if (machine === undefined) return undefined;
-  const { name } = machine.member;
+  const { name } = machine;
   return {
     line: `drain ${name} --ignore-daemonsets ${TIMEOUT_FLAG}${zoneFlag(machine.zone)}`,
     isPlanned: true,
@@ -83,9 +107,9 @@ const drain: PlanOperation = (owner, [word]) => {
 
 /** Undoes the oldest drain. */
 const uncordon: PlanOperation = (owner) => {
-  const machine = installedMachines(owner).find(({ member }) => owner.cordoned.has(member.name));
+  const machine = installedMachines(owner).find(({ name }) => owner.cordoned.has(name));
   if (machine === undefined) return undefined;
-  const { name } = machine.member;
+  const { name } = machine;
   return {
     line: `uncordon ${name}${zoneFlag(machine.zone)}`,
     isPossible: () => true,
@@ -103,8 +127,7 @@ const reboot: PlanOperation = (owner, [word]) => {
     (machine) => word === 'all' || machine === chooseMachine(owner, word),
   );
   if (chosen.length === 0) return undefined;
-  const bootsOf = ({ member }: Machine): number => owner.machines.of(member).boots;
-  const bootsBefore = chosen.map(bootsOf);
+  const bootsBefore = chosen.map(({ boots }) => boots());
   return {
     line: `machines reboot ${namesOf(chosen).join(' ')} ${TIMEOUT_FLAG}${zoneFlag(zone)}`,
     isPlanned: true,
@@ -112,11 +135,11 @@ const reboot: PlanOperation = (owner, [word]) => {
     isPossible: () =>
       mayEvict(owner) &&
       installedMachines(owner, zone).length >= 3 &&
-      chosen.every(({ member }) => member.standing !== 'gone'),
+      chosen.every(({ state }) => state() === 'installed'),
     brokenPromise: async () => {
-      const skipped = chosen.filter((machine, index) => bootsOf(machine) === bootsBefore[index]);
+      const skipped = chosen.filter((machine, index) => machine.boots() === bootsBefore[index]);
       if (skipped.length > 0) return `${namesOf(skipped).join()} did not reboot`;
-      const nodes = await listObjects<Node>(owner, zone, '/api/v1/nodes');
+      const nodes = await owner.list(zone, 'nodes');
       const cordoned = nodes
         .flatMap(({ metadata, spec }) =>
           spec?.unschedulable === true ? (metadata?.name ?? '') : [],
@@ -131,7 +154,8 @@ const reboot: PlanOperation = (owner, [word]) => {
 const retire: PlanOperation = (owner, [zone = '']) => {
   const zones = installedZones(owner);
   const beside = zones.find((other) => other !== zone);
-  if (zones.length < 3 || beside === undefined || owner.project.goal !== 'zone') return undefined;
+  const { goal, isInTrash } = owner.project;
+  if (zones.length < 3 || beside === undefined || goal !== 'zone' || isInTrash) return undefined;
   return {
     line: `zones remove ${zone}${zoneFlag(beside)}`,
     isPlanned: true,
@@ -156,4 +180,5 @@ export const MACHINE_OPERATIONS: Readonly<Record<string, PlanOperation>> = {
   uncordon,
   reboot,
   retire,
+  lose,
 };

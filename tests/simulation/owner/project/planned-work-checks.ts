@@ -1,10 +1,7 @@
 // Checks while the owner works: the services keep running, and no machine reboots unasked.
 
 import { alternativesTo, type ProjectOwner } from './project-owner.ts';
-import { isConditionTrue } from '../../../../actors/kinds/meta/conditions.ts';
-import { NAMESPACE } from '../applications.ts';
-import type { Machine } from '../world.ts';
-import { serviceOfPod } from './running-services.ts';
+import type { SiteMachine } from './site.ts';
 
 /** A reboot, or the last copy of a volume, takes a third of this. */
 const PAUSE_LIMIT_SECONDS = 60;
@@ -25,27 +22,14 @@ function isOnlyPlannedWork(owner: ProjectOwner): boolean {
 const runningLines = ({ running }: ProjectOwner): string =>
   [...running].map(({ line }) => `skein ${line}`).join(' and ');
 
-/** The machines on which a container of `web` runs whose pod is ready, and not being deleted. */
-const servingMachines = ({ services }: ProjectOwner): readonly Machine[] =>
-  services.machinesOf('web').filter(({ cluster, member }) => {
-    const pods = cluster.up()[0]?.life.peer.objects.view.list('Pod', NAMESPACE) ?? [];
-    return pods.some(
-      ({ metadata, spec, status }) =>
-        serviceOfPod(metadata.name) === 'web' &&
-        spec?.nodeName === member.name &&
-        metadata.deletionTimestamp === undefined &&
-        isConditionTrue(status?.conditions, 'Ready'),
-    );
-  });
-
 function watchWeb(owner: ProjectOwner): void {
   const { world, services } = owner;
-  let serving: readonly Machine[] = [];
+  let serving: readonly SiteMachine[] = [];
   const check = (): void => {
     const before = serving;
-    serving = servingMachines(owner);
+    serving = services.servingMachines();
     const hadElsewhere = before.some((machine) => alternativesTo(owner, machine).length > 0);
-    if (serving.length === 0 && hadElsewhere && isOnlyPlannedWork(owner))
+    if (serving.length === 0 && hadElsewhere && !owner.project.isDown && isOnlyPlannedWork(owner))
       world.fail('unavailable', `web has no ready replica during ${runningLines(owner)}`);
   };
   world.every(1, check);
@@ -57,7 +41,7 @@ function watchDatabasePauses(owner: ProjectOwner): void {
   const { world, database, project, cordoned } = owner;
   let pausedSeconds = 0;
   world.every(1, () => {
-    const isHeld = project.isRestoring || cordoned.size > 0;
+    const isHeld = project.isStopped || cordoned.size > 0;
     const isPaused = database.machine() === undefined && !isHeld && isOnlyPlannedWork(owner);
     pausedSeconds = isPaused ? pausedSeconds + 1 : 0;
     if (pausedSeconds > PAUSE_LIMIT_SECONDS)
@@ -71,15 +55,15 @@ function watchDatabasePauses(owner: ProjectOwner): void {
 /** A reboot is wanted until its command has said that it is over. That of a killed command may still happen. */
 function watchReboots(owner: ProjectOwner): void {
   const { world, machines, running, killed } = owner;
-  for (const { member } of world.machines) {
+  for (const machine of machines) {
     let [reboots, wantedMs] = [0, -Infinity];
     world.every(1, () => {
       const nowMs = world.clock.monotonicMs();
-      if ([...running, ...killed].some((operation) => operation.reboots?.includes(member.name)))
+      if ([...running, ...killed].some((operation) => operation.reboots?.includes(machine.name)))
         wantedMs = nowMs;
-      if (machines.of(member).reboots > reboots && nowMs - wantedMs > REBOOT_DELAY_MS)
-        world.fail('unasked', `${member.name} reboots after its command has ended`);
-      reboots = machines.of(member).reboots;
+      if (machine.reboots() > reboots && nowMs - wantedMs > REBOOT_DELAY_MS)
+        world.fail('unasked', `${machine.name} reboots after its command has ended`);
+      reboots = machine.reboots();
     });
   }
 }

@@ -2,19 +2,22 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { MOUNT_PATH, NAMESPACE } from '../applications.ts';
-import type { SimulatedRegistry } from '../operations/simulated-registry.ts';
+import { appOfPod, MOUNT_PATH, NAMESPACE } from '../applications.ts';
 
 export const CLAIM = 'data';
-export const SERVICES = ['db', 'web', 'agent'] as const;
+const SERVICES = ['db', 'web', 'agent'] as const;
 
-const WORKING = 'simulate polite';
-const CRASHING = 'simulate exit=1 after=10';
-const HEALTH_CHECK = {
-  test: ['CMD', 'warm-up', '5000'],
-  start_period: '30s',
-  start_interval: '2s',
-};
+/** The keys of each service that say what it runs. */
+export interface ProjectPrograms {
+  /** It stores its data below `MOUNT_PATH`. */
+  readonly db: object;
+  readonly crashingDb: object;
+  /** It takes five seconds to become ready. */
+  readonly web: object;
+  readonly agent: object;
+  /** That of `web`. */
+  readonly dockerfile: (version: number, crashes: boolean) => string;
+}
 
 export interface ProjectVersion {
   readonly number: number;
@@ -24,9 +27,10 @@ export interface ProjectVersion {
   readonly survive: string | undefined;
 }
 
-export function publishImages(registry: SimulatedRegistry): void {
-  registry.publish('registry.test/working:1', { Cmd: WORKING.split(' ') });
-  registry.publish('registry.test/crashing:1', { Cmd: CRASHING.split(' ') });
+/** The service's own pods are named `SERVICE-HASH-SUFFIX`, or `SERVICE-SUFFIX` for a DaemonSet. */
+export function serviceOfPod(name: string): string | undefined {
+  const service = SERVICES.find((known) => known === appOfPod(name));
+  return /-(pull|copy|run)-/.test(name) ? undefined : service;
 }
 
 /** The label by which a service shows its version, as an annotation of its pods. The database changes only in a broken version. */
@@ -34,24 +38,24 @@ export const VERSION_LABEL = 'version';
 
 /** `parts` are the words of the sequence's setup. */
 export function writeProject(
-  home: string,
+  { home, programs }: { readonly home: string; readonly programs: ProjectPrograms },
   parts: readonly string[],
   { number, broken, survive }: ProjectVersion,
 ): void {
   const labels = { [VERSION_LABEL]: String(number) };
   const restart = 'always';
-  const db = { image: 'registry.test/working:1', restart, volumes: [`${CLAIM}:${MOUNT_PATH}`] };
+  const db = { restart, volumes: [`${CLAIM}:${MOUNT_PATH}`] };
   const services = {
-    db: broken === 'db' ? { ...db, image: 'registry.test/crashing:1', labels } : db,
+    db: broken === 'db' ? { ...programs.crashingDb, ...db, labels } : { ...programs.db, ...db },
     web: {
+      ...programs.web,
       build: '.',
-      healthcheck: HEALTH_CHECK,
       restart,
       labels,
       deploy: { replicas: parts.includes('single') ? 1 : 2 },
     },
     ...(parts.includes('agent') && {
-      agent: { image: 'registry.test/working:1', restart, deploy: { mode: 'global' } },
+      agent: { ...programs.agent, restart, deploy: { mode: 'global' } },
     }),
   };
   const volumes = { [CLAIM]: { 'x-skein': { size: '1Gi' } } };
@@ -59,8 +63,5 @@ export function writeProject(
     join(home, 'compose.yaml'),
     JSON.stringify({ name: NAMESPACE, 'x-skein': { survive }, services, volumes }),
   );
-  writeFileSync(
-    join(home, 'Dockerfile'),
-    `# ${number}\nCMD ${broken === 'web' ? CRASHING : WORKING}\n`,
-  );
+  writeFileSync(join(home, 'Dockerfile'), programs.dockerfile(number, broken === 'web'));
 }

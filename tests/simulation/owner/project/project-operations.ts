@@ -2,19 +2,14 @@
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Deployment } from 'kubernetes-types/apps/v1.d.ts';
-import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import { NAMESPACE } from '../applications.ts';
 import { CLAIM, VERSION_LABEL, writeProject } from './project-files.ts';
 import {
-  DEPLOYMENTS_PATH,
   alternativesTo,
   chooseMachine,
-  CLAIMS_PATH,
   databaseZone,
   installedMachines,
   installedZones,
-  listObjects,
   zoneFlag,
   type PlanOperation,
   type ProjectOwner,
@@ -28,7 +23,7 @@ const START_SECONDS = 60;
 
 /** Whether the database could run, as far as the owner knows. */
 const isDatabaseFree = ({ cordoned, project }: ProjectOwner): boolean =>
-  cordoned.size === 0 && !project.mayBeBroken && !project.isRestoring;
+  cordoned.size === 0 && !project.mayBeBroken && !project.isStopped;
 
 async function unlessWriting(owner: ProjectOwner): Promise<string | undefined> {
   const isFine = !isDatabaseFree(owner) || (await owner.database.writesWithin(START_SECONDS));
@@ -37,7 +32,7 @@ async function unlessWriting(owner: ProjectOwner): Promise<string | undefined> {
 
 /** The version in the service's Deployment. Undefined for a working database, which has none. */
 async function appliedVersion(owner: ProjectOwner, service: string): Promise<number | undefined> {
-  const deployments = await listObjects<Deployment>(owner, databaseZone(owner), DEPLOYMENTS_PATH);
+  const deployments = await owner.list(databaseZone(owner), 'deployments');
   const { spec } = deployments.find(({ metadata }) => metadata?.name === service) ?? {};
   const version = spec?.template.metadata?.annotations?.[VERSION_LABEL];
   return version === undefined ? undefined : Number(version);
@@ -45,19 +40,18 @@ async function appliedVersion(owner: ProjectOwner, service: string): Promise<num
 
 /** `deploy`, or `deploy SERVICE` for a version in which that service keeps exiting. */
 const deploy: PlanOperation = (owner, [broken]) => {
-  const { project, home, parts } = owner;
-  if (project.isRestoring || (broken !== undefined && project.workingVersion === undefined))
+  const { project, parts } = owner;
+  if (project.isStopped || (broken !== undefined && project.workingVersion === undefined))
     return undefined;
   const number = ++project.lastVersion;
   return {
     line: 'deploy --timeout 90s',
     isEveryday: true,
     isPlanned: true,
-    // Only the latest version is worth repeating.
+    isObsolete: () => number !== project.lastVersion,
     prepare: async () => {
-      if (number !== project.lastVersion) return false;
       const survive = parts.includes('declared') ? project.reachedGoal : undefined;
-      writeProject(home, parts, { number, broken, survive });
+      writeProject(owner, parts, { number, broken, survive });
       project.mayBeBroken ||= broken !== undefined;
       return true;
     },
@@ -82,7 +76,7 @@ const deploy: PlanOperation = (owner, [broken]) => {
 };
 
 const rollBack: PlanOperation = (owner) =>
-  owner.project.isRestoring
+  owner.project.isStopped
     ? undefined
     : {
         line: 'compose rollback',
@@ -97,12 +91,11 @@ const CLASS_OF_GOAL = { machine: 'replicated', zone: 'geo-replicated' } as const
 const protect: PlanOperation = (owner, [word]) => {
   const { project } = owner;
   const goal = word === 'zone' ? 'zone' : 'machine';
-  if (project.isRestoring || (project.goal !== 'nothing' && project.goal !== goal))
-    return undefined;
+  if (project.isStopped || (project.goal !== 'nothing' && project.goal !== goal)) return undefined;
   const hasRoom = (): boolean =>
     goal === 'zone'
       ? installedZones(owner).length === 3
-      : installedMachines(owner, databaseZone(owner)).length >= 3;
+      : owner.canReplicate && installedMachines(owner, databaseZone(owner)).length >= 3;
   const previousGoal = project.goal;
   project.goal = goal;
   return {
@@ -110,11 +103,7 @@ const protect: PlanOperation = (owner, [word]) => {
     isPlanned: true,
     isPossible: () => hasRoom() && isDatabaseFree(owner) && !owner.parts.includes('single'),
     brokenPromise: async () => {
-      const claims = await listObjects<PersistentVolumeClaim>(
-        owner,
-        databaseZone(owner),
-        CLAIMS_PATH,
-      );
+      const claims = await owner.list(databaseZone(owner), 'persistentvolumeclaims');
       const className = claims.find(({ metadata }) => metadata?.name === CLAIM)?.spec
         ?.storageClassName;
       return className === CLASS_OF_GOAL[goal]
@@ -130,10 +119,10 @@ const protect: PlanOperation = (owner, [word]) => {
 
 const moveVolume: PlanOperation = (owner, [word]) => {
   const [source, target] = [owner.database.lastMachine(), chooseMachine(owner, word)];
-  if (source === undefined || target === undefined || owner.project.isRestoring) return undefined;
+  if (source === undefined || target === undefined || owner.project.isStopped) return undefined;
   const isLocal = (): boolean => owner.project.goal === 'nothing';
   return {
-    line: `volumes move ${CLAIM} --to ${target.member.name} ${IN_NAMESPACE}${zoneFlag(target.zone)}`,
+    line: `volumes move ${CLAIM} --to ${target.name} ${IN_NAMESPACE}${zoneFlag(target.zone)}`,
     isPlanned: true,
     isPossible: () =>
       isLocal() &&
@@ -165,11 +154,11 @@ const moveToZone: PlanOperation = (owner, [zone = '']) => {
 
 const backUp: PlanOperation = (owner) => {
   const { project, home, database } = owner;
-  if (project.isRestoring) return undefined;
+  if (project.isStopped) return undefined;
   const writes = database.writes();
   writeFileSync(join(home, 'passphrase'), 'a passphrase of some length');
   return {
-    line: `backup ${BACKUP} --volumes ${PASSPHRASE_FLAG}`,
+    line: `backup ${BACKUP} --volumes --freeze ${PASSPHRASE_FLAG}`,
     isPossible: () => isDatabaseFree(owner),
     brokenPromise: async () =>
       existsSync(join(home, `${BACKUP}.volumes`, `${NAMESPACE}.${CLAIM}`))
@@ -179,36 +168,102 @@ const backUp: PlanOperation = (owner) => {
   };
 };
 
+const mayStop = (owner: ProjectOwner): boolean =>
+  owner.unfinished.size === 0 && isDatabaseFree(owner);
+
+/** A new replicated volume needs two machines. */
+const hasRoomForClaim = (owner: ProjectOwner): boolean =>
+  owner.project.goal !== 'machine' || installedMachines(owner, databaseZone(owner)).length >= 2;
+
+/** Repeats a step that the owner cannot skip, until the faults let it succeed. */
+async function insist(owner: ProjectOwner, line: string): Promise<void> {
+  const { world, faults, running } = owner;
+  for (;;) {
+    const startMs = world.clock.monotonicMs();
+    const { isDone, output } = await owner.skein(line);
+    if (isDone) return;
+    if (faults.isCalmSince(startMs) && running.size === 1)
+      world.fail('refused', `skein ${line} failed: ${output.trim()}`);
+    await world.sleep(START_SECONDS);
+  }
+}
+
 /** Replaces the database's claim with that of the backup. The owner does nothing else with the project meanwhile. */
 const restore: PlanOperation = (owner) => {
   const { project, database, skein } = owner;
   const { savedWrites } = project;
-  if (savedWrites === undefined || owner.unfinished.size > 0 || !isDatabaseFree(owner))
-    return undefined;
-  // A new replicated volume needs two machines.
-  if (project.goal === 'machine' && installedMachines(owner, databaseZone(owner)).length < 2)
-    return undefined;
-  project.isRestoring = true;
+  if (savedWrites === undefined || !mayStop(owner) || !hasRoomForClaim(owner)) return undefined;
+  project.isStopped = true;
   let isDeleted = false;
   return {
     line: `restore ${BACKUP} pvc/${CLAIM} ${IN_NAMESPACE} ${PASSPHRASE_FLAG}`,
     prepare: async () => {
-      while (!isDeleted) {
-        if ((await skein('compose stop db')).isDone) {
-          database.keepOnly(savedWrites);
-          isDeleted = (await skein(`delete pvc ${CLAIM} --ignore-not-found ${IN_NAMESPACE}`))
-            .isDone;
-        }
-        if (!isDeleted && owner.faults.isCalmSince(owner.world.clock.monotonicMs()))
-          owner.world.fail('refused', 'the claim cannot be deleted for a restore');
-        if (!isDeleted) await owner.world.sleep(START_SECONDS);
-      }
+      if (isDeleted) return true;
+      await insist(owner, 'compose stop db');
+      database.keepOnly(savedWrites);
+      await insist(owner, `delete pvc ${CLAIM} --ignore-not-found ${IN_NAMESPACE}`);
+      isDeleted = true;
       return true;
     },
     isPossible: () => owner.cordoned.size === 0,
     finish: async () => {
       if (!(await skein('compose start db')).isDone) owner.remedies.add('compose start db');
-      project.isRestoring = false;
+      project.isStopped = false;
+    },
+  };
+};
+
+/** `restart SERVICE` */
+const restart: PlanOperation = (owner, [service]) =>
+  owner.project.isStopped
+    ? undefined
+    : {
+        line: `compose restart ${service}`,
+        isPlanned: true,
+        isPossible: () => isDatabaseFree(owner),
+        brokenPromise: () => unlessWriting(owner),
+      };
+
+/** Deploys the present files again. */
+async function bringUp({ skein, remedies, project }: ProjectOwner): Promise<void> {
+  const line = 'compose up --timeout 90s';
+  if (!(await skein(line)).isDone) remedies.add(line);
+  project.isStopped = project.isDown = false;
+}
+
+/** `down`, or `down undeploy`: removes the services, and deploys them again. */
+const takeDown: PlanOperation = (owner, [command = 'compose down']) => {
+  const { project, services } = owner;
+  if (!mayStop(owner)) return undefined;
+  project.isStopped = project.isDown = true;
+  return {
+    line: command,
+    isPossible: () => true,
+    brokenPromise: async () => {
+      const running = ['db', 'web'].find((service) => services.machinesOf(service).length > 0);
+      return running && `${running} still runs`;
+    },
+    finish: () => bringUp(owner),
+  };
+};
+
+/** Deletes the project with its volume by mistake, and gets both back. */
+const erase: PlanOperation = (owner) => {
+  const { project } = owner;
+  if (!mayStop(owner) || !hasRoomForClaim(owner)) return undefined;
+  project.isStopped = project.isDown = project.isInTrash = true;
+  let isDeleted = false;
+  return {
+    line: `volumes undelete ${CLAIM} ${IN_NAMESPACE}`,
+    prepare: async () => {
+      if (!isDeleted) await insist(owner, 'compose down -v');
+      isDeleted = true;
+      return true;
+    },
+    isPossible: () => true,
+    finish: async () => {
+      project.isInTrash = false;
+      await bringUp(owner);
     },
   };
 };
@@ -221,4 +276,7 @@ export const PROJECT_OPERATIONS: Readonly<Record<string, PlanOperation>> = {
   move: moveToZone,
   backup: backUp,
   restore,
+  restart,
+  down: takeDown,
+  erase,
 };

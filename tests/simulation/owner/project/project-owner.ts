@@ -1,20 +1,16 @@
 // The owner of a Compose project: what its operations can use, and what it knows of its own site.
 
-import type { KubernetesObject } from '../../../../actors/kinds/kinds.ts';
-import { NAMESPACE } from '../applications.ts';
-import type { Database } from '../operations/database.ts';
-import { hasService } from '../operations/installed-machines.ts';
 import { ZONES } from '../sequence.ts';
-import type { Machine } from '../world.ts';
-import type { BareSite } from './bare-site.ts';
-import type { RunningServices } from './running-services.ts';
 import type { SiteFaults } from './site-faults.ts';
+import type { ProjectSite, SiteMachine } from './site.ts';
 
 /** A command line that the owner may have to run several times, with what it expects of it. */
 export interface Operation {
   readonly line: string;
   /** Runs before each attempt. The attempt is given up if it resolves with false. */
   readonly prepare?: () => Promise<boolean>;
+  /** Whether a later operation has replaced it, so that it is not repeated. */
+  readonly isObsolete?: () => boolean;
   /** Whether nothing that the owner knows of justifies a refusal, while all machines work. */
   readonly isPossible: () => boolean;
   /** Everyday work, which must also succeed while a zone is down. */
@@ -35,11 +31,9 @@ export interface Operation {
 /** Undefined if the step makes no sense in the present state. */
 export type PlanOperation = (owner: ProjectOwner, args: readonly string[]) => Operation | undefined;
 
-export interface ProjectOwner extends BareSite {
+export interface ProjectOwner extends ProjectSite {
   /** The words of the sequence's setup. */
   readonly parts: readonly string[];
-  readonly database: Database;
-  readonly services: RunningServices;
   /** The operations that have begun, and are running or must be repeated. */
   readonly unfinished: Set<Operation>;
   /** Those whose command is running. */
@@ -52,14 +46,20 @@ export interface ProjectOwner extends BareSite {
   readonly remedies: Set<string>;
   readonly removedZones: Set<string>;
   readonly faults: SiteFaults;
+  /** How many upgrades the owner has begun. */
+  upgradeCount: number;
   readonly project: {
     lastVersion: number;
     /** The last version whose deployment has succeeded. */
     workingVersion: number | undefined;
     /** From the start of a broken version's deployment until it has been replaced. */
     mayBeBroken: boolean;
-    /** While the database is stopped for a restore. */
-    isRestoring: boolean;
+    /** While the owner has stopped the database for a restore, or taken the project down. */
+    isStopped: boolean;
+    /** While the owner has taken the project down. */
+    isDown: boolean;
+    /** While the database's only data is in the trash. */
+    isInTrash: boolean;
     /** The highest goal that the owner has asked for. */
     goal: 'nothing' | 'machine' | 'zone';
     reachedGoal: 'machine' | 'zone' | undefined;
@@ -70,13 +70,12 @@ export interface ProjectOwner extends BareSite {
 
 /** The machines that have Skein, and belong to the site. */
 export const installedMachines = (
-  { world, removedZones }: ProjectOwner,
+  { machines, removedZones }: ProjectOwner,
   zone?: string,
-): readonly Machine[] =>
-  world.machines.filter(
+): readonly SiteMachine[] =>
+  machines.filter(
     (machine) =>
-      hasService(machine.member) &&
-      machine.member.standing !== 'gone' &&
+      machine.state() === 'installed' &&
       !removedZones.has(machine.zone) &&
       machine.zone === (zone ?? machine.zone),
   );
@@ -85,16 +84,16 @@ export const installedZones = (owner: ProjectOwner): readonly string[] =>
   ZONES.filter((zone) => installedMachines(owner, zone).length > 0);
 
 /** The other machines of its zone to which the pods of this one could move. */
-export function alternativesTo(owner: ProjectOwner, { zone, member }: Machine): readonly Machine[] {
+export function alternativesTo(
+  owner: ProjectOwner,
+  { zone, name }: SiteMachine,
+): readonly SiteMachine[] {
   const vacated = [
     ...owner.cordoned,
     ...[...owner.unfinished].flatMap(({ vacates = [] }) => vacates),
   ];
   return installedMachines(owner, zone).filter(
-    (other) =>
-      other.member !== member &&
-      other.member.life?.peer !== undefined &&
-      !vacated.includes(other.member.name),
+    (other) => other.name !== name && other.runsPeer() && !vacated.includes(other.name),
   );
 }
 
@@ -102,9 +101,12 @@ export const databaseZone = ({ database }: ProjectOwner): string =>
   database.lastMachine()?.zone ?? ZONES[0];
 
 /** The machine that a step names: `db`, one with `web`, or the `first`, `second` or `last` of the database's zone. */
-export function chooseMachine(owner: ProjectOwner, word: string | undefined): Machine | undefined {
+export function chooseMachine(
+  owner: ProjectOwner,
+  word: string | undefined,
+): SiteMachine | undefined {
   const candidates = installedMachines(owner, databaseZone(owner));
-  const choices: Readonly<Record<string, Machine | undefined>> = {
+  const choices: Readonly<Record<string, SiteMachine | undefined>> = {
     db: owner.database.lastMachine(),
     web: owner.services.machinesOf('web')[0],
     first: candidates[0],
@@ -116,16 +118,3 @@ export function chooseMachine(owner: ProjectOwner, word: string | undefined): Ma
 
 /** The owner names a zone only if it is not the one to which the laptop signed in. */
 export const zoneFlag = (zone: string): string => (zone === ZONES[0] ? '' : ` --zone ${zone}`);
-
-/** Lists objects through a peer, without the laptop. Empty if the zone does not respond. */
-export async function listObjects<T extends KubernetesObject>(
-  { world }: ProjectOwner,
-  zone: string,
-  path: string,
-): Promise<readonly T[]> {
-  const { status, body } = await world.get(zone, path);
-  return status === 200 ? (body as { readonly items: readonly T[] }).items : [];
-}
-
-export const DEPLOYMENTS_PATH = `/apis/apps/v1/namespaces/${NAMESPACE}/deployments`;
-export const CLAIMS_PATH = `/api/v1/namespaces/${NAMESPACE}/persistentvolumeclaims`;

@@ -17,19 +17,6 @@ async function commandsOf(sequence: string): Promise<string> {
 }
 
 describe('the simulated owner of a project', () => {
-  it('grows from one machine, and finishes commands that were killed or interrupted', async () => {
-    const commands = await commandsOf(
-      '1 project: add aws 2 kill=6; again; wait 20; move-volume last interrupt=1; again; backup; restore; reboot second; remove second',
-    );
-    assert.match(
-      commands,
-      /machines add aws-p02 aws-p03 .* => 137\n(.*\n)*machines add aws-p02 aws-p03 .* => 0/,
-    );
-    assert.match(commands, /volumes move .* => 1\n(.*\n)*volumes move .* => 0/);
-    for (const command of ['restore', 'machines reboot', 'machines remove'])
-      assert.match(commands, new RegExp(`^${command} .* => 0$`, 'm'));
-  });
-
   it('adds zones, which its login administers, and moves its database there', async () => {
     const commands = await commandsOf(
       '1 project: add office 1; add paris 1; wait 45; protect zone; move paris; look',

@@ -1,31 +1,27 @@
 // What the owner of a project does in a run: installs one machine, deploys, performs the steps, and finishes its work.
 
-import type { Deployment } from 'kubernetes-types/apps/v1.d.ts';
 import { NAMESPACE } from '../applications.ts';
 import type { Disturbance } from '../command-process.ts';
 import { secondsToWait } from '../faults.ts';
-import { watchDatabase } from '../operations/database.ts';
 import { formatStep, parseStep, ZONES, type Sequence, type Step } from '../sequence.ts';
-import type { OwnerScript, ScriptOptions } from '../world.ts';
-import { createAttempts, followRemedies, type Attempt } from './attempts.ts';
-import { openBareSite } from './bare-site.ts';
+import type { OwnerScript } from '../world.ts';
+import { createAttempts, dropObsolete, followRemedies, type Attempt } from './attempts.ts';
+import type { ProjectSite } from './site.ts';
 import { checkDoctor, checkReach } from './laptop-checks.ts';
 import { findLeftovers } from './leftovers.ts';
 import { MACHINE_OPERATIONS } from './machine-operations.ts';
 import { watchPlannedWork } from './planned-work-checks.ts';
 import { PROJECT_OPERATIONS } from './project-operations.ts';
 import {
-  DEPLOYMENTS_PATH,
   chooseMachine,
   installedMachines,
   installedZones,
-  listObjects,
   type ProjectOwner,
 } from './project-owner.ts';
-import { watchServices } from './running-services.ts';
+import { UPGRADE_OPERATIONS } from './upgrade-operations.ts';
 import { createSiteFaults, SETTLE_SECONDS } from './site-faults.ts';
 
-const OPERATIONS = { ...MACHINE_OPERATIONS, ...PROJECT_OPERATIONS };
+const OPERATIONS = { ...MACHINE_OPERATIONS, ...UPGRADE_OPERATIONS, ...PROJECT_OPERATIONS };
 const DISTURBANCE = /^(kill|interrupt)=(\d+)$/;
 const RECOVERY_SECONDS = 180;
 /** Temporary objects may expire. */
@@ -41,6 +37,7 @@ async function performOperation(owner: ProjectOwner, attempt: Attempt, step: Ste
   const plan = OPERATIONS[step.action];
   if (plan === undefined && step.action !== 'again')
     throw new Error(`there is no step "${step.action}"`);
+  dropObsolete(owner);
   const args = step.args.filter((word) => !DISTURBANCE.test(word));
   const operation = plan === undefined ? [...owner.unfinished].at(-1) : plan(owner, args);
   if (operation !== undefined) await attempt(operation, disturbanceIn(step));
@@ -57,9 +54,7 @@ async function performStep(owner: ProjectOwner, attempt: Attempt, step: Step): P
     return checkReach(owner);
   }
   if (!faults.has(step.action)) return performOperation(owner, attempt, step);
-  const name = installedZones(owner).includes(target)
-    ? target
-    : chooseMachine(owner, target)?.member.name;
+  const name = installedZones(owner).includes(target) ? target : chooseMachine(owner, target)?.name;
   if (name !== undefined) faults.begin(step.action, [name, ...rest]);
 }
 
@@ -67,7 +62,7 @@ async function setUp(owner: ProjectOwner, attempt: Attempt): Promise<void> {
   for (const text of [`add ${ZONES[0]} 1`, 'deploy'])
     await performStep(owner, attempt, parseStep(text));
   if (!owner.parts.includes('budget')) return;
-  const web = (await listObjects<Deployment>(owner, ZONES[0], DEPLOYMENTS_PATH)).find(
+  const web = (await owner.list(ZONES[0], 'deployments')).find(
     ({ metadata }) => metadata?.name === 'web',
   );
   const selector = Object.entries(web?.spec?.selector.matchLabels ?? {}).map((label) =>
@@ -109,18 +104,12 @@ async function checkEnd(owner: ProjectOwner): Promise<void> {
   if (leftovers.length > 0) world.fail('leftover', leftovers.join(', '));
 }
 
-export async function openProjectOwner(
-  { seed, setup, steps }: Sequence,
-  options: ScriptOptions,
-): Promise<OwnerScript> {
-  const site = await openBareSite(seed, options);
-  const { world, machines, commandCount } = site;
+export function projectScript(site: ProjectSite, { setup, steps }: Sequence): OwnerScript['run'] {
   const owner: ProjectOwner = {
     ...site,
     parts: setup.apps,
     faults: createSiteFaults(site),
-    database: watchDatabase(world, machines),
-    services: watchServices(world),
+    upgradeCount: 0,
     unfinished: new Set(),
     running: new Set(),
     killed: new Set(),
@@ -131,7 +120,9 @@ export async function openProjectOwner(
       lastVersion: 0,
       workingVersion: undefined,
       mayBeBroken: false,
-      isRestoring: false,
+      isStopped: false,
+      isDown: false,
+      isInTrash: false,
       goal: 'nothing',
       reachedGoal: undefined,
       savedWrites: undefined,
@@ -140,7 +131,7 @@ export async function openProjectOwner(
   const attempt = createAttempts(owner);
   watchPlannedWork(owner);
 
-  const run: OwnerScript['run'] = async (onStep) => {
+  return async (onStep) => {
     await setUp(owner, attempt);
     const background: Promise<void>[] = [];
     for (const step of steps) {
@@ -154,5 +145,4 @@ export async function openProjectOwner(
     await finishWork(owner, attempt);
     await checkEnd(owner);
   };
-  return { world, run, commandCount };
 }

@@ -1,9 +1,8 @@
-// The faults of a site with installed machines, and when it was last disturbed by one.
+// The faults of a project's site, and when it was last disturbed by one.
 
-import { createFaults, type Fault, type Faults } from '../faults.ts';
-import { createOutages } from '../outages.ts';
+import type { Faults } from '../faults.ts';
 import { ZONES } from '../sequence.ts';
-import type { BareSite } from './bare-site.ts';
+import type { ProjectSite } from './site.ts';
 
 /** The time that a site has to recover from a fault, or to adapt to one. */
 export const SETTLE_SECONDS = 60;
@@ -15,18 +14,7 @@ export interface SiteFaults extends Faults {
   readonly lostZoneSince: (sinceMs: number) => string | undefined;
 }
 
-export function createSiteFaults({ world, machines }: BareSite): SiteFaults {
-  const { clock } = world;
-  const refuseReboots: Fault = (_context, target) =>
-    target.map(({ member }) => {
-      machines.of(member).refusesReboots = true;
-      return () => (machines.of(member).refusesReboots = false);
-    });
-  const outages = createOutages(world, {
-    cutPower: ({ member }) => machines.cutPower(member),
-    turnOn: ({ member }) => machines.boot(member),
-  });
-  const faults = createFaults(world, outages, { 'refuse-reboots': refuseReboots });
+export function createSiteFaults({ world: { clock }, faults }: ProjectSite): SiteFaults {
   let begun: readonly {
     readonly lostZone: string | undefined;
     readonly fromMs: number;
