@@ -8,6 +8,7 @@ import { clientForClaim } from './volume-reports.ts';
 import type { NamedClaim } from './claim-pods.ts';
 import type { OperationContext } from '../client/session.ts';
 import { type StorageContext, withOwnNotes } from './storage-context.ts';
+import { listVolumes } from './volume-listing.ts';
 import { waitFor } from '../client/waiting.ts';
 
 /** Each move waits briefly, as for an unmount. That is not worth a line. */
@@ -19,6 +20,35 @@ const hasEnded = ({ status }: VolumeMoveObject): boolean =>
 export const claimsOfMove = ({ status }: VolumeMoveObject): string =>
   status.claims.map(({ name }) => name).join(', ');
 
+function isMoveOf({ status: { node, claims } }: VolumeMoveObject, spec: MoveSpec): boolean {
+  const className = claims.find(({ name }) => name === spec.claims[0])?.storageClassName;
+  return (spec.node ?? node) === node && (spec.storageClassName ?? className) === className;
+}
+
+/** The recent move that has done what `spec` asks for, if its claims are still where it has put them. */
+async function findFinishedMove(
+  context: StorageContext,
+  namespace: string,
+  spec: MoveSpec,
+): Promise<VolumeMoveObject | undefined> {
+  // Without a machine and a class, each request is for another machine.
+  if ((spec.node ?? spec.storageClassName) === undefined) return undefined;
+  const move = await unlessUnavailable(
+    context.client.api.volumeMoves(namespace).get(spec.claims[0] ?? ''),
+  );
+  if (move?.status.phase !== 'done' || !isMoveOf(move, spec)) return undefined;
+  const volumes = await listVolumes(context, namespace);
+  const isInPlace = (name: string): boolean => {
+    const moved = move.status.claims.find((claim) => claim.name === name);
+    const { status } = volumes.find(({ metadata }) => metadata.name === name) ?? {};
+    return (
+      status?.machines.includes(move.status.node) === true &&
+      status.storageClassName === moved?.storageClassName
+    );
+  };
+  return spec.claims.every(isInPlace) ? move : undefined;
+}
+
 /** Returns the move of the first claim if it is under way and does what `spec` asks for. Otherwise starts one. */
 export async function startMove(
   client: Client,
@@ -29,12 +59,7 @@ export async function startMove(
   const moves = client.api.volumeMoves(namespace);
   const [first = ''] = spec.claims;
   const present = await unlessUnavailable(moves.get(first));
-  if (present !== undefined && !hasEnded(present)) {
-    const { node, claims } = present.status;
-    const className = claims.find(({ name }) => name === first)?.storageClassName;
-    if ((spec.node ?? node) === node && (spec.storageClassName ?? className) === className)
-      return present;
-  }
+  if (present !== undefined && !hasEnded(present) && isMoveOf(present, spec)) return present;
   return moves.create({ spec }, { query: { dryRun: isDryRun ? 'All' : undefined } });
 }
 
@@ -98,12 +123,12 @@ export async function moveVolumes(
   { namespace, claims, node, storageClassName, isDryRun }: VolumeMoveOptions,
 ): Promise<VolumeMoveObject> {
   const client = await clientForClaim(context, namespace, claims[0]);
-  const started = await startMove(
-    client,
-    namespace,
-    { claims: [...claims], node, storageClassName },
-    isDryRun,
-  );
+  const spec = { claims: [...claims], node, storageClassName };
+  const finished = isDryRun
+    ? undefined
+    : await findFinishedMove({ ...context, client }, namespace, spec);
+  if (finished !== undefined) return finished;
+  const started = await startMove(client, namespace, spec, isDryRun);
   return isDryRun ? started : followMove({ ...context, client }, started);
 }
 

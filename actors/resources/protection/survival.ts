@@ -1,5 +1,6 @@
 // Checks a namespace against a survival goal, by forecasting each loss that the goal covers.
 
+import { isRemoved } from '../../zone/federation/distribution/zone-outages.ts';
 import { hasLevelFeature } from '../../../consensus/index.ts';
 import { createPace, type Clock } from '../../../runtime/index.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
@@ -332,7 +333,8 @@ export async function survivalFindings(
     const goal = goalOf(view, namespace);
     return goal === undefined ? [] : { namespace, goal };
   });
-  if (goals.length === 0) return [];
+  // A removed zone has one fault, which is that it was removed.
+  if (goals.length === 0 || isRemoved(store.view, deps.federation.zones())) return [];
   const facts = await gatherFacts(
     deps,
     goals.map(({ namespace }) => namespace),

@@ -31,6 +31,12 @@ const SETUP_REASONS = new Set([
   'FailedAllocateDevices',
 ]);
 
+/** The message for a loaded or built image that no machine can serve. */
+const LOST_IMAGE = /was loaded from a file, and no machine can serve it/;
+/** The messages for a pod that may not write its geo-replicated volumes in this zone. */
+const FENCED =
+  /no majority of voting zones|persistentvolumeclaim "[^"]+" (is geo-replicated|is moving to zone|has outdated data|waits until a majority)/;
+
 type Pod = Stored<'Pod'>;
 type Cause = Pick<Problem, 'why' | 'evidence' | 'remedies'>;
 
@@ -94,6 +100,18 @@ function missingObjectRemedy(pod: Pod, message: string): Remedy | undefined {
   return kind === undefined || name === undefined ? undefined : creationRemedy(pod, kind, name);
 }
 
+/** No setting of a fenced pod is wrong. */
+function fencedRemedies(
+  { metadata: { namespace } }: Pod,
+  message: string,
+): readonly Remedy[] | undefined {
+  if (!FENCED.test(message)) return undefined;
+  return [
+    runRemedy('See which zone may write its volumes', '', 'move', namespace),
+    runRemedy('See which zones are reachable', '', 'zones'),
+  ];
+}
+
 /** `kind` is `secret` or `configmap`. */
 export function creationRemedy(pod: Pod, kind: string, name: string): Remedy {
   const { namespace } = pod.metadata;
@@ -126,6 +144,11 @@ function imageCause(
   const evidence = [{ label: 'Pull error', lines: [shortened(error === '' ? reason : error)] }];
   const why = `${containerText(one)} cannot get the image ${image}`;
   const correct = editRemedy(`Correct the image of container ${spec.name}`, owner);
+  if (LOST_IMAGE.test(error)) {
+    const text =
+      'Run `skein deploy` again in the folder of its Compose project, or load the image again with `skein images load`';
+    return { why: `${why}: no machine has it any more`, evidence, remedies: [{ text }] };
+  }
   if (reason === 'ErrImageNeverPull') {
     const text = 'Set imagePullPolicy to IfNotPresent, or load the image with `skein images load`';
     return {
@@ -187,7 +210,9 @@ export function containerStartProblem(one: ContainerCase, seen: Observations): P
   const cause = tinyLimitCause(one) ??
     (isUnstartable ? wrongArchitecture(one) : undefined) ?? {
       why: `${containerText(one)}: ${shortened(message === '' ? reason : message)}`,
-      remedies: [missingObjectRemedy(pod, message) ?? [], editRemedy(advice, owner)].flat(),
+      remedies:
+        fencedRemedies(pod, message) ??
+        [missingObjectRemedy(pod, message) ?? [], editRemedy(advice, owner)].flat(),
     };
   return cannotStart(owner, pod, cause, sinceMs, APPLY_MS);
 }
@@ -220,11 +245,12 @@ export function setupProblem(
             node,
           ),
         ]
-      : [
+      : (fencedRemedies(pod, message) ??
+        [
           missing ?? [],
           editRemedy('Correct its volumes', owner),
           describeRemedy('See its Events', subjectOf('Pod', pod)),
-        ].flat();
+        ].flat());
   const why = `pod ${pod.metadata.name}: ${shortened(message)}`;
   return cannotStart(
     owner,

@@ -8,7 +8,7 @@ import { withChecks } from '../../../../actors/zone/health/doctor-findings.ts';
 import { findingStatusOf } from '../../../../actors/zone/health/finding-formats.ts';
 import { deletionProblems } from '../../../../actors/zone/health/symptoms/deletion-symptoms.ts';
 import { podProblems } from '../../../../actors/zone/health/symptoms/pod-symptoms.ts';
-import type { Observations } from '../../../../actors/zone/health/symptoms/symptom.ts';
+import type { Observations, Problem } from '../../../../actors/zone/health/symptoms/symptom.ts';
 import { viewOf } from '../../objects/view-of.ts';
 import { closestTo } from '../../../../actors/values/spelling.ts';
 import { createCluster, testDeployment, testService } from '../replication/cluster.ts';
@@ -208,6 +208,43 @@ describe('the diagnoser', () => {
     };
     assert.deepEqual(rulesOf('00:00'), ['probe-failing', 'too-few-pods']);
     assert.deepEqual(rulesOf('00:30'), ['too-few-pods']);
+  });
+
+  const problemsOf = (status: object, nodeReadySince: string): readonly Problem[] => {
+    const metadata = { namespace: 'default', name: 'web', uid: 'web' };
+    const main = { name: 'main', ready: true, restartCount: 2, image: '', imageID: '', ...status };
+    const pod = {
+      metadata,
+      spec: { nodeName: 'one', containers: [{ name: 'main', image: 'shop-web' }] },
+      status: { phase: 'Running', containerStatuses: [main] },
+    };
+    const ready = { type: 'Ready', status: 'True', lastTransitionTime: nodeReadySince };
+    const node = { metadata: { name: 'one' }, status: { conditions: [ready] } };
+    const view = { ...viewOf([{ kind: 'Node', object: node }]), eventsAbout: () => [] };
+    const seen = { view, nowMs: Date.parse('2026-01-01T00:31:00Z') } as unknown as Observations;
+    return podProblems({ kind: 'Pod', ...metadata }, pod, seen);
+  };
+
+  it('does not take the shutdown of a machine for a crash of its containers', () => {
+    const terminated = {
+      exitCode: 143,
+      startedAt: '2026-01-01T00:29:00Z',
+      finishedAt: '2026-01-01T00:30:00Z',
+    };
+    const status = {
+      state: { running: { startedAt: '2026-01-01T00:30:50Z' } },
+      lastState: { terminated },
+    };
+    const crashes = (nodeReadySince: string): boolean =>
+      problemsOf(status, nodeReadySince).some(({ why }) => why?.includes('143'));
+    assert.deepEqual(['2026-01-01T00:30:45Z', '2026-01-01T00:00:00Z'].map(crashes), [false, true]);
+  });
+
+  it('advises a deployment for a built image that no machine has', () => {
+    const message = 'image shop-web was loaded from a file, and no machine can serve it now';
+    const status = { ready: false, state: { waiting: { reason: 'ErrImagePull', message } } };
+    const remedies = problemsOf(status, '2026-01-01T00:00:00Z')[0]?.remedies;
+    assert.match(JSON.stringify(remedies), /^\[\{"text":"Run `skein deploy` again[^}]*\}\]$/);
   });
 
   it('tells of a starting pod only if asked about it, and of a pod that stays unready in any case', async () => {

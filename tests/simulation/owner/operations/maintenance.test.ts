@@ -77,6 +77,21 @@ describe('a maintenance', () => {
       assert.match(await skein(`get node ${node}`), /SchedulingDisabled/);
     }));
 
+  it('lets no peer leave in place of the one that a request names', () =>
+    runOnSite({ aws: 2 }, async ({ skein, skeinFails, write }) => {
+      write(
+        'leave.json',
+        JSON.stringify({
+          apiVersion: 'skein.dev/v1',
+          kind: 'Leave',
+          metadata: { name: 'self' },
+          spec: { peer: 'aws-p02' },
+        }),
+      );
+      assert.match(await skeinFails('create -f leave.json'), /this is aws-p01, and not "aws-p02"/);
+      assert.doesNotMatch(await skein('get nodes -o json'), MARKS);
+    }));
+
   it('lets two reboots take turns', () =>
     runOnSite({ aws: 3 }, async (site) => {
       const { skein, world } = site;

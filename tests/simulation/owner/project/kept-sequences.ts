@@ -18,5 +18,7 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
     '7 project: add aws 2; protect machine; wait 1; remove last &; remove db kill=2; again',
   'a restore ends where an uninterrupted one would have':
     '9 project: wait 20; backup kill=3; again; restore interrupt=3; again; restore kill=3; again',
+  'a repeated volume move reports the result of the first':
+    '1 project: add aws 1; wait 20; move-volume last kill=1; wait 30; again',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
 };

@@ -127,7 +127,8 @@ const moveVolume: PlanOperation = (owner, [word]) => {
     isPossible: () =>
       isLocal() &&
       isDatabaseFree(owner) &&
-      owner.database.lastMachine() === source &&
+      // A run that was cut short may have moved it.
+      [source, target].some((machine) => machine === owner.database.lastMachine()) &&
       alternativesTo(owner, source).includes(target),
     brokenPromise: async () => {
       const why = await unlessWriting(owner);
