@@ -4,7 +4,7 @@ import { deepEqual, equal, match } from 'node:assert/strict';
 import { z } from 'zod';
 import { respondToZone, requestFromZone, createFederationLinks } from '../../../mesh/index.ts';
 import type { KnownZone, FederationLinks } from '../../../mesh/index.ts';
-import { random, createTestAuthority, join, startPeer, clock, until } from './libp2p-peers.ts';
+import { random, createTestAuthority, join, startPeer, clock, eventually } from './libp2p-peers.ts';
 import type { TestAuthority, TestPeer } from './libp2p-peers.ts';
 
 interface TestZone {
@@ -68,7 +68,7 @@ describe('zones over real sockets', () => {
     const atOffice = office.peers.map((peer) => tie(office, peer, [knownZone(paris)]));
     const all = [atParis, ...atOffice];
     const isTied = (): boolean => all.every((ties) => ties.zones()[0]?.isReachable === true);
-    await until([...office.peers, ...paris.peers], isTied, 'all hear the other zone');
+    await eventually(isTied, 'all hear the other zone');
 
     const answer = z.object({ from: z.string(), asked: z.number() });
     const ask = async (ties: FederationLinks, zone: string, asked: number) =>
@@ -97,7 +97,6 @@ describe('zones over real sockets', () => {
     const atOffice = tie(office, office.peers[0]!, [hidden[0]!, open]);
     tie(paris, paris.peers[0]!, hidden);
     atOffice.handle('offer', (from, _asked, stream) => respondToZone(stream, from));
-    const peers = [...home.peers, ...office.peers, ...paris.peers];
     const question = { zone: 'office', service: 'offer', ask: {}, answer: z.string() } as const;
     let answer: unknown;
     const isAnswered = (): boolean => {
@@ -106,7 +105,7 @@ describe('zones over real sockets', () => {
       });
       return answer === 'home';
     };
-    await until(peers, isAnswered, 'office answers home');
+    await eventually(isAnswered, 'office answers home');
     const relayed = atHome.zones().find(({ name }) => name === 'office');
     equal(relayed?.isReachable, true);
   });
@@ -137,7 +136,7 @@ describe('zones over real sockets', () => {
     const atOffice = tie(office, office.peers[0]!, [knownZone(paris)]);
     const isTied = (): boolean =>
       [atParis, atOffice].every((ties) => ties.zones()[0]?.isReachable === true);
-    await until([...office.peers, ...paris.peers], isTied, 'both hear each other');
+    await eventually(isTied, 'both hear each other');
     const [{ mesh, transport }] = office.peers as readonly [TestPeer];
     equal(mesh.members().length, 1);
     const { node, gate } = transport.inside()!;
