@@ -273,6 +273,87 @@ describe('machines that are operated from the laptop', function () {
   });
 });
 
+/** Installs a release by hand, and signs this checkout's `skein` in on the laptop. */
+async function installRelease(
+  site: Site,
+  names: readonly string[],
+  version: string,
+): Promise<void> {
+  await equipWithSkein(site);
+  const install = (name: string, flags: string): Promise<string> =>
+    site
+      .machine(name)
+      .run(`tar -xzf skein-${version}-*.tar.gz --strip-components=1; ./skein install ${flags}`);
+  const [, join] = /\.\/skein install (.*)/.exec(await install('m1', ''))!;
+  for (const name of names.slice(1)) await install(name, join!);
+  const [link] = /^https:\S+$/m.exec(
+    await site.machine('m1').run('skein user invite anna --role admin'),
+  )!;
+  await laptopOf(() => site).run(`skein login '${link}'`);
+}
+
+describe('machines of release 0.4.0', function () {
+  const names = MACHINES.slice(0, 4);
+  const site = useSite(this, names, {
+    hasSsh: true,
+    moreFiles: async () => [await releasedArchive('0.4.0')],
+  });
+  const { run, refused } = laptopOf(site);
+  const nodeOf = (app: string): Promise<string> =>
+    run(`skein get pods -l app=${app} -o 'jsonpath={.items[0].spec.nodeName}'`);
+  const expectNoMarks = async (): Promise<void> =>
+    assert.doesNotMatch(await run('skein get nodes -o json'), /reboot-pending|unschedulable/);
+  const expectData = async (): Promise<void> => {
+    await run('skein rollout status deploy/store');
+    assert.equal(await run('skein exec deploy/store -- cat /data/file'), 'kept\n');
+  };
+
+  before(async () => {
+    await installRelease(site(), names, '0.4.0');
+    await run(`echo '${JSON.stringify(STORED_APPLICATION)}' | skein apply -f -
+      skein create deployment web --image nginx
+      skein rollout status deploy/store; skein rollout status deploy/web
+      skein exec deploy/store -- sh -c 'echo kept > /data/file'`);
+  });
+
+  it('are drained by the command line, which starts a replacement first', async () => {
+    const node = await nodeOf('web');
+    await run(`skein drain ${node}`);
+    assert.match(await run('skein get deploy web'), /^web +1\/1 /m);
+    assert.notEqual(await nodeOf('web'), node);
+    await run(`skein uncordon ${node}`);
+    await expectData();
+  });
+
+  it('are rebooted, also after a killed attempt', async () => {
+    await run(
+      `mkfifo progress; skein machines reboot --all 2> progress & grep -m 1 rebooting progress; kill -KILL $!`,
+    );
+    assert.equal((await run('skein machines reboot --all')).match(/^m\d rebooted$/gm)?.length, 4);
+    await expectNoMarks();
+    await expectData();
+  });
+
+  it('are removed with their volume', async () => {
+    await run(`skein machines remove root@${await nodeOf('store')} --yes`);
+    await expectNoMarks();
+    await expectData();
+  });
+
+  it('are given up as the message says, if they were reinstalled', async () => {
+    const used = await nodeOf('store');
+    const nodes = (await run("skein get nodes -o 'jsonpath={.items[*].metadata.name}'")).split(' ');
+    const name = nodes.find((node) => node !== used)!;
+    await site().machine(name).reinstall();
+    const { output } = await eventually(
+      () => site().onLaptop(`skein machines remove root@${name} --yes`),
+      ({ code }) => code !== 0,
+    );
+    await run(/skein peers remove \S+/.exec(output)![0]);
+    assert.match(await refused(`skein get node ${name}`), /not found/);
+  });
+});
+
 describe('machines of release 0.3.0', function () {
   const names = MACHINES.slice(0, 3);
   const site = useSite(this, names, {
@@ -282,17 +363,7 @@ describe('machines of release 0.3.0', function () {
   const { run } = laptopOf(site);
 
   it('are upgraded over SSH', async () => {
-    await equipWithSkein(site());
-    const install = (name: string, flags: string): Promise<string> =>
-      site()
-        .machine(name)
-        .run(`tar -xzf skein-0.3.0-*.tar.gz --strip-components=1; ./skein install ${flags}`);
-    const [, join] = /\.\/skein install (.*)/.exec(await install('m1', ''))!;
-    for (const name of names.slice(1)) await install(name, join!);
-    const [link] = /^https:\S+$/m.exec(
-      await site().machine('m1').run('skein user invite anna --role admin'),
-    )!;
-    await run(`skein login '${link}'`);
+    await installRelease(site(), names, '0.3.0');
     assert.match(
       await run(`skein upgrade apply ${await currentArchive()}`),
       /Next: skein upgrade finish/,

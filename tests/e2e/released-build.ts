@@ -84,7 +84,7 @@ export async function releasedProgram(version: ReleasedVersion): Promise<string>
 }
 
 /** The path of a release's archive for x64, made by the packaging script of its own commit. */
-export async function releasedArchive(version: '0.2.0' | '0.3.0'): Promise<string> {
+export async function releasedArchive(version: Exclude<ReleasedVersion, '0.1.0'>): Promise<string> {
   const name = `skein-${version}-linux-x64.tar.gz`;
   const program = await releasedProgram(version);
   const home = await cached(`archive-${version}`, async (folder) => {

@@ -1,6 +1,7 @@
 // Volume moves, protection, backups and restores in virtual time. The site checks each start of the database.
 
 import assert from 'node:assert/strict';
+import { asTemporary } from '../../../../cli/client/temporary-objects.ts';
 import { runOnSite } from './site.ts';
 
 const PASSPHRASE = '--passphrase-file passphrase';
@@ -65,6 +66,30 @@ describe("a database's volume on simulated machines", () => {
       write('Dockerfile', 'CMD simulate polite memory=20\n');
       assert.match(await skein('deploy'), /update +web: image/);
       await database.expectWriting();
+    }));
+
+  it('loses the temporary claim of a killed backup when the Lease that owns it expires', () =>
+    runOnSite({ aws: 1 }, async ({ skein, write, world }) => {
+      await skein('deploy');
+      const name = 'skein-backup-1';
+      const kind = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease' };
+      write(
+        'lease.json',
+        JSON.stringify({ ...kind, ...asTemporary({ metadata: { name } }, 'backup') }),
+      );
+      await skein('create -f lease.json');
+      const uid = (await skein(`get lease ${name} -o jsonpath={.metadata.uid}`)).trim();
+      const metadata = { name, ownerReferences: [{ ...kind, name, uid }] };
+      const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+      write(
+        'claim.json',
+        JSON.stringify({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec }),
+      );
+      await skein('create -f claim.json');
+      await world.sleep(30);
+      assert.match(await skein('get pvc -o name'), /skein-backup-1/);
+      await world.sleep(600);
+      assert.equal(await skein('get pvc -o name'), 'persistentvolumeclaim/data\n');
     }));
 
   it('comes back from a backup after its namespace and the trash are gone', () =>
