@@ -4,6 +4,7 @@
 //   simulate exit=CODE after=MS    ends by itself        simulate stubborn    ends only by SIGKILL
 //   simulate missing               cannot be started     simulate             runs until it is stopped
 //   simulate memory=MIB            uses that much        simulate polite      exits with 0 on SIGTERM
+//   simulate stop=MS               takes that long to end after SIGTERM
 
 import { PassThrough } from 'node:stream';
 import { programOf } from '../../actors/node/containers/driver/container-config.ts';
@@ -93,6 +94,7 @@ interface Behaviour {
   readonly isMissing: boolean;
   readonly isStubborn: boolean;
   readonly isPolite?: boolean;
+  readonly stopMs?: number | undefined;
   readonly memoryBytes: number;
   readonly exit: { readonly code: number; readonly afterMs: number } | undefined;
 }
@@ -160,7 +162,8 @@ export function createSimulatedContainerHost(
   const stop = (container: Container, graceMs: number): Promise<void> => {
     if (container.status.state !== 'running') return Promise.resolve();
     if (!container.behaviour.isStubborn) {
-      clock.setTimer(1, () => end(container, container.behaviour.isPolite ? 0 : SIGTERM_CODE));
+      const { isPolite, stopMs = 1 } = container.behaviour;
+      clock.setTimer(stopMs, () => end(container, isPolite ? 0 : SIGTERM_CODE));
     }
     const killAtMs = clock.wallMs() + graceMs;
     if (killAtMs < container.killAtMs) {
@@ -397,6 +400,7 @@ function behaviourOf(
       isMissing: command.includes('missing'),
       isStubborn: command.includes('stubborn'),
       isPolite: command.includes('polite'),
+      stopMs: word('stop'),
       memoryBytes: (word('memory') ?? USUAL_MEMORY_MIB) * MIB,
       exit: code === undefined ? undefined : { code, afterMs: word('after') ?? 0 },
     };

@@ -15,7 +15,7 @@ const TEMPLATE_KINDS = ['Deployment', 'ReplicaSet', 'DaemonSet', 'ControllerRevi
 
 const STOP_TIMEOUT_MS = 60_000;
 
-/** A deleted claim lasts until its pods have ended, and can be neither restored nor deployed again before that. */
+/** Until its pods have ended, a claim cannot be exported, and a deleted one can be neither restored nor deployed again. */
 export async function awaitStoppedPods(context: ProjectContext): Promise<void> {
   const { objects, terminal } = context;
   const pods = await waitOptionally(context, () => objects.list('Pod'), {
@@ -24,7 +24,7 @@ export async function awaitStoppedPods(context: ProjectContext): Promise<void> {
   });
   if (pods.length > 0)
     terminal.err(
-      `The volumes go once \`skein get pods -n ${objects.namespace}\` no longer lists their pods.\n`,
+      `Warning: some pods are still stopping, and keep their volumes until \`skein get pods -n ${objects.namespace}\` no longer lists them.\n`,
     );
 }
 

@@ -41,7 +41,7 @@ async function removeProject(
     owned.filter((object) => !(keepsVolumes && isClaim(object))),
     [],
   );
-  if (!keepsVolumes && claims.length > 0) await awaitStoppedPods(context);
+  await awaitStoppedPods(context);
   const services = new Set(
     owned.filter((object) => !isClaim(object) && !isUpload(object)).map(serviceNameOf),
   );

@@ -9,7 +9,7 @@ import type { Machine, OwnerWorld } from '../world.ts';
 import { serviceOfPod, type ProjectPrograms } from './project-files.ts';
 import type { RunningServices, SiteMachine } from './site.ts';
 
-const WORKING = 'simulate polite';
+const WORKING = 'simulate polite stop=1500';
 const CRASHING = 'simulate exit=1 after=10';
 const WORKING_IMAGE = 'registry.test/working:1';
 const CRASHING_IMAGE = 'registry.test/crashing:1';
