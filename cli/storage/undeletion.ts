@@ -4,7 +4,12 @@
 //
 // The claim comes last, so that it never exists without its data.
 
-import { CLAIM_ZONES, type VolumeUndeletion, type Stored } from '../../actors/index.ts';
+import {
+  CLAIM_ZONES,
+  undeletedVolumeName,
+  type VolumeUndeletion,
+  type Stored,
+} from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { findOriginal } from '../client/zones/original-object.ts';
 import {
@@ -89,7 +94,7 @@ const statusIn = async (
 
 const nameTaken = ({ namespace, name }: UndeleteOptions): Error =>
   refused(
-    `Claim ${namespace}/${name} exists, so nothing was changed. To replace its data, choose a copy from \`skein volumes trash\`, delete the claim, and add --copy ID. To get a copy beside it, add --as ${name}-undeleted.`,
+    `Claim ${namespace}/${name} exists, so nothing was changed. To replace its data, stop its pods (\`skein compose stop SERVICE\`, or scale its workload to 0), delete the claim, and add --copy ID with a copy from \`skein volumes trash\`. To get a copy beside it, add --as ${name}-undeleted.`,
   );
 
 const NAME_TAKEN = 'a claim of this name exists';
@@ -115,7 +120,7 @@ async function remainsIn(
       return `namespace ${namespace} is still being deleted`;
     const claim = await findInZone(client.api.persistentVolumeClaims(namespace), name);
     if (isEnding(claim))
-      return `claim ${namespace}/${name} is still being deleted, because a pod uses it`;
+      return `claim ${namespace}/${name} is still being deleted, because a pod uses it: stop that pod's workload, unless it is stopping`;
     if (claim === undefined) continue;
     // A zone that has left the namespace keeps the claim of its standby until it drops that standby.
     const isLeftOver = isInOtherZone(claim) && !(await isSpreadIn(client, namespace));
@@ -132,12 +137,28 @@ async function remainsIn(
   );
 }
 
-/** The trash, once the deletion of the claim has ended in all zones. */
+/** The id of the copy to which an earlier run has bound the claim, unless this run asks for another. */
+async function earlierCopy(
+  zones: Trash['zones'],
+  { namespace, name, id }: UndeleteOptions,
+): Promise<string | undefined> {
+  const prefix = undeletedVolumeName('');
+  for (const { client } of zones) {
+    const { spec, status } =
+      (await findInZone(client.api.persistentVolumeClaims(namespace), name)) ?? {};
+    if (status?.phase !== 'Bound' || spec?.volumeName?.startsWith(prefix) !== true) continue;
+    const found = spec.volumeName.slice(prefix.length);
+    if (found === (id ?? found)) return found;
+  }
+  return undefined;
+}
+
+/** The trash, once the deletion of the claim has ended in all zones. Undefined if the claim exists and stays. */
 async function settledTrash(
   context: TrashContext,
   options: UndeleteOptions,
   until: Await,
-): Promise<Trash> {
+): Promise<Trash | undefined> {
   let trash = await readTrash(context);
   if (begunCopy(trash, options) !== undefined) return trash;
   let remains: string | undefined;
@@ -145,7 +166,7 @@ async function settledTrash(
     const previous = remains;
     remains = await remainsIn(trash.zones, options);
     // A zone that learns of the deletion between two requests shows a claim that stays, but only once.
-    if (remains === NAME_TAKEN && previous === NAME_TAKEN) throw nameTaken(options);
+    if (remains === NAME_TAKEN && previous === NAME_TAKEN) return undefined;
     if (remains === NAME_TAKEN) return remains;
     // The trash is read last, so that it has the volume of a claim that is gone.
     trash = await readTrash(context);
@@ -156,7 +177,7 @@ async function settledTrash(
       );
     return remains ?? whyUnsettled(trash, options);
   });
-  return trash;
+  return remains === NAME_TAKEN ? undefined : trash;
 }
 
 /** Creates the namespace if need be, spread as it was. Resolves with the client through which the claim is written. */
@@ -257,15 +278,20 @@ async function zoneUnaware(
   return undefined;
 }
 
-/** Resolves with the copy that the claim is bound to. */
+/** Resolves with the copy that the claim is bound to, or with its id if an earlier run has done that. */
 export async function undeleteVolume(
   context: TrashContext,
   options: UndeleteOptions,
-): Promise<Copy> {
+): Promise<Copy | string> {
   const { terminal } = context;
   const { namespace, claim, name } = options;
   const untilTimeout = awaitingUntil(context, options.timeoutMs);
   const trash = await settledTrash(context, options, untilTimeout);
+  if (trash === undefined) {
+    const earlier = await earlierCopy((await readTrash(context)).zones, options);
+    if (earlier === undefined) throw nameTaken(options);
+    return earlier;
+  }
   terminal.err(unknownText(trash));
   const copy = chooseCopy(trash, options);
   terminal.out(`Taking ${copyText(copy)}.\n`);

@@ -121,15 +121,19 @@ export interface VolumeMoveOptions {
 export async function moveVolumes(
   context: StorageContext,
   { namespace, claims, node, storageClassName, isDryRun }: VolumeMoveOptions,
-): Promise<VolumeMoveObject> {
+): Promise<{ readonly move: VolumeMoveObject; readonly keepsOldData: boolean }> {
   const client = await clientForClaim(context, namespace, claims[0]);
   const spec = { claims: [...claims], node, storageClassName };
   const finished = isDryRun
     ? undefined
     : await findFinishedMove({ ...context, client }, namespace, spec);
-  if (finished !== undefined) return finished;
+  if (finished !== undefined) {
+    context.terminal.err('An earlier command has done this move, so nothing was changed now.\n');
+    return { move: finished, keepsOldData: await hasOldData(client, finished) };
+  }
   const started = await startMove(client, namespace, spec, isDryRun);
-  return isDryRun ? started : followMove({ ...context, client }, started);
+  const move = isDryRun ? started : await followMove({ ...context, client }, started);
+  return { move, keepsOldData: !isDryRun };
 }
 
 export async function cancelVolumeMove(
@@ -142,6 +146,16 @@ export async function cancelVolumeMove(
 
 export const pauseText = ({ status: { stoppedSeconds } }: VolumeMoveObject): string =>
   stoppedSeconds === undefined ? '' : `; its pods were stopped for ${stoppedSeconds} s`;
+
+/** Whether a finished move's old volumes still have their claims. */
+export async function hasOldData(
+  client: Client,
+  { metadata, status }: VolumeMoveObject,
+): Promise<boolean> {
+  const claims = client.api.persistentVolumeClaims(metadata.namespace);
+  const found = await Promise.all(status.claims.map(({ oldClaim }) => claims.find(oldClaim)));
+  return found.some((claim) => claim !== undefined);
+}
 
 export function oldDataText({ metadata, status }: VolumeMoveObject): string {
   const names = status.claims.map(({ oldClaim }) => oldClaim).join(' ');

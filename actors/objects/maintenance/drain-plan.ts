@@ -312,6 +312,9 @@ export function planDrain(maintenance: Maintenance, facts: MaintenanceFacts): Dr
   const next = observed.map((entry): DrainedPod => {
     if (isDrained && open.includes(entry))
       return { ...entry, state: 'kept', why: 'it fits on no other machine' };
+    const pod = present.get(entry.uid);
+    if (isLast && pod !== undefined && stuck.includes(pod) && findWorkload(pod) !== undefined)
+      return { ...entry, isStuck: true };
     return added.some(({ metadata }) => metadata.uid === entry.uid)
       ? { ...entry, isSurged: true }
       : entry;

@@ -56,6 +56,8 @@ const drainedPod = z.object({
   why: z.string().optional(),
   /** Its replacement starts before it stops. */
   isSurged: flag,
+  /** It is evicted although its replacement fits on no other machine. */
+  isStuck: flag,
 });
 export type DrainedPod = RecordValue<typeof drainedPod>;
 

@@ -113,7 +113,7 @@ export function silencedBy(
   const isOfMachines = problem.namespace === '' && machines.length > 0;
   // The alert is still sent if it also concerns a machine that is in service.
   return isOfMachines && machines.every((name) => withdrawn.has(name))
-    ? `${machines.join(', ')} is cordoned for maintenance`
+    ? `${machines.join(', ')} ${machines.length === 1 ? 'is' : 'are'} cordoned for maintenance`
     : undefined;
 }
 

@@ -107,7 +107,8 @@ function aspectsOf(workload: KubeObject): Readonly<Record<string, unknown>> {
     mounts: [volumes, volumeMounts],
     ports,
     healthcheck: readinessProbe?.exec && readinessProbe,
-    resources,
+    // A rollback applies the template with the API's defaults.
+    resources: resources ?? {},
     replicas: workload.spec?.replicas,
   };
 }

@@ -1,6 +1,6 @@
 // Removes the objects and images that a Compose project no longer needs.
 
-import { isForbidden } from '../../shell/failure.ts';
+import { isForbidden, refused } from '../../shell/failure.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { objectName, PROJECT_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
@@ -22,6 +22,8 @@ export async function awaitStoppedPods(context: ProjectContext): Promise<void> {
     until: ({ length }) => length === 0,
     timeoutMs: STOP_TIMEOUT_MS,
   });
+  if (pods.length > 0 && terminal.interrupted.aborted)
+    throw refused('Interrupted. The services are removed, and their pods are still stopping.');
   if (pods.length > 0)
     terminal.err(
       `Warning: some pods are still stopping, and keep their volumes until \`skein get pods -n ${objects.namespace}\` no longer lists them.\n`,

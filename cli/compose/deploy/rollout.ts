@@ -11,7 +11,15 @@ import { revisionOf } from '../translate/workload.ts';
 import { pullImages } from './image-pulls.ts';
 import { checkPlacement } from './placement-check.ts';
 import { isChanged, serviceNameOf } from './plan.ts';
-import { hasFailed, isOnLostMachine, milestoneOf, podFailure, assessProgress } from './progress.ts';
+import { readVersions } from './versions.ts';
+import {
+  hasFailed,
+  isComplete,
+  isOnLostMachine,
+  milestoneOf,
+  podFailure,
+  assessProgress,
+} from './progress.ts';
 import { isStopped, startService } from './stopping.ts';
 import { prepareVolumes } from './volume-content.ts';
 import {
@@ -110,6 +118,27 @@ function isOptional({ services }: Application, name: string): boolean {
 interface Failure {
   readonly service: AppService;
   readonly reason: string;
+  /** The deployment has not caused it, and has finished all other services. */
+  readonly isEarlier?: true;
+}
+
+/** Whether the service was down before, in a version that has worked, and no other service needs it. */
+async function hasFailedBefore(
+  { objects, app, plan }: Rollout,
+  service: AppService,
+): Promise<boolean> {
+  const { name, workload } = service;
+  const live = plan.live.get(idOf(workload));
+  const isNeeded = app.services.some(({ dependencies }) =>
+    dependencies.some((one) => one.name === name),
+  );
+  if (live === undefined || live.kind === 'Job' || isComplete(live) || isNeeded) return false;
+  const recorded = (await readVersions(objects)).at(-1)?.services.find((one) => one.name === name);
+  return (
+    !isChanged(plan, workload) &&
+    recorded !== undefined &&
+    revisionOf(recorded.workload) === revisionOf(workload)
+  );
 }
 
 type RolloutState =
@@ -126,6 +155,7 @@ async function runServices(
 ): Promise<Failure | undefined> {
   const { objects, app, terminal, timeoutMs } = rollout;
   let waiting = app.services;
+  let earlier: Failure | undefined;
   const advance = async (): Promise<RolloutState> => {
     for (const service of waiting) {
       if (!tracked.has(service.name)) {
@@ -141,8 +171,11 @@ async function runServices(
       const { progress } = tracked.get(service.name)!;
       if (progress.state === 'failed') {
         const { reason } = progress;
-        if (!isOptional(app, service.name)) return { type: 'failed', failure: { service, reason } };
-        terminal.err(`Warning: going on without ${service.key}: ${reason}.\n`);
+        if (isOptional(app, service.name))
+          terminal.err(`Warning: going on without ${service.key}: ${reason}.\n`);
+        else if (await hasFailedBefore(rollout, service))
+          earlier ??= { service, reason, isEarlier: true };
+        else return { type: 'failed', failure: { service, reason } };
       }
       if (progress.state === 'failed' || progress.state === 'ready')
         waiting = waiting.filter((other) => other !== service);
@@ -156,7 +189,7 @@ async function runServices(
       expectsRestarts: true,
     });
     if (state.type === 'start-error') throw state.error;
-    return state.type === 'failed' ? state.failure : undefined;
+    return state.type === 'failed' ? state.failure : earlier;
   } catch (error) {
     if (terminal.interrupted.aborted)
       throw refused(
@@ -170,7 +203,8 @@ async function runServices(
     const reason = isRunningTask
       ? `it has not exited ${late}. If it is meant to keep running, set x-skein.job: false`
       : `it is not ready ${late}`;
-    return { service, reason };
+    const areEarlier = await Promise.all(waiting.map((one) => hasFailedBefore(rollout, one)));
+    return { service, reason, ...(areEarlier.every(Boolean) && { isEarlier: true }) };
   }
 }
 
@@ -227,14 +261,17 @@ async function replaceServices(rollout: Rollout, signal: AbortSignal): Promise<v
   }
   const tracked: Tracked = new Map();
   const failure = await runServices(rollout, tracked, signal);
-  if (failure === undefined)
-    return applyChanged(
+  if (failure === undefined || failure.isEarlier === true)
+    await applyChanged(
       rollout,
       app.services.flatMap(({ routes }) => routes),
     );
-  const { service, reason } = failure;
+  if (failure === undefined) return;
+  const { service, reason, isEarlier } = failure;
   terminal.err(await diagnosisOf(rollout, service));
-  const outcome = await rollbackText(rollout, await rollBack(rollout, tracked));
+  const outcome = isEarlier
+    ? ' It is unchanged, and was down before. The other services are deployed.'
+    : await rollbackText(rollout, await rollBack(rollout, tracked));
   throw refused(`${service.key} failed: ${reason}.${outcome}`);
 }
 

@@ -41,7 +41,6 @@ async function removeProject(
     owned.filter((object) => !(keepsVolumes && isClaim(object))),
     [],
   );
-  await awaitStoppedPods(context);
   const services = new Set(
     owned.filter((object) => !isClaim(object) && !isUpload(object)).map(serviceNameOf),
   );
@@ -58,6 +57,7 @@ export async function undeployProject(
     if (inferredFrom !== undefined) await confirmProject(lock, terminal, inferredFrom);
     const removed = await removeProject({ objects: lock.objects, terminal }, !deletesVolumes);
     lock.setOrigin(undefined);
+    await awaitStoppedPods({ objects: lock.objects, terminal });
     return removed;
   });
 }

@@ -15,7 +15,7 @@ import type { Client } from '../../client/client.ts';
 import type { OperationContext } from '../../client/session.ts';
 import { cleanUp, throughOutage, waitFor } from '../../client/waiting.ts';
 import { asFailure, isOutage, isUnavailable, refused } from '../../shell/failure.ts';
-import { followMove, movedText, oldDataText } from '../../storage/volume-moves.ts';
+import { followMove, hasOldData, movedText, oldDataText } from '../../storage/volume-moves.ts';
 import { createLocalHost, type RequestLeave } from './local-host.ts';
 import { failureText, obstacleLines, type ProgressLine } from './maintenance-text.ts';
 
@@ -83,7 +83,9 @@ function zoneRun(
   { metadata: { name }, spec, status }: MaintenanceObject,
 ): Run {
   if (status.phase !== 'checking' || !status.isOwn)
-    note(`Following the ${maintenanceTitle(spec)}, which ${status.by} has started.`);
+    note(
+      `Following the ${maintenanceTitle(spec)}, which ${status.by} has started.${status.isOwn ? ' Ctrl-C cancels it.' : ''}`,
+    );
   return {
     spec,
     isLocal: false,
@@ -141,6 +143,18 @@ function createPrinter(
       if (!terminal.interrupted.aborted) await showMove(move).catch(() => undefined);
     }
   };
+}
+
+/** A removal deletes the old volumes only when their machine leaves. */
+async function printOldData(
+  { client, terminal }: OperationContext,
+  { moves }: MaintenanceStatus,
+): Promise<void> {
+  for (const { namespace, name } of moves) {
+    const move = await client.api.volumeMoves(namespace).find(name);
+    if (move?.status.phase === 'done' && (await hasOldData(client, move)))
+      terminal.err(oldDataText(move));
+  }
 }
 
 /** Resolves when all machines are finished. Throws the reason otherwise. */
@@ -206,6 +220,10 @@ export async function runMaintenance(
       terminal.err(`The ${maintenanceTitle(spec)} goes on: \`skein status\` shows it.\n`);
     if (last?.phase !== 'done') throw error;
   } finally {
+    const ended = last?.phase === 'failed' && spec.deletesOldVolumes === true ? last : undefined;
+    // The failure of the maintenance is the one to report.
+    if (ended !== undefined)
+      await cleanUp(client, () => printOldData(context, ended)).catch(() => undefined);
     if (last !== undefined) await options.onEnd?.(spec, last);
   }
   if (last?.phase === 'failed') throw refused(failureText(spec, last));

@@ -45,6 +45,13 @@ export function drainLines(
     const evicted = pods.filter(({ state }) => state === 'evicted');
     return [
       ...strandedLines(spec, status, node),
+      ...pods
+        .filter(({ isStuck }) => isStuck)
+        .map(({ namespace, name }) =>
+          note(
+            `Warning: no other machine can run pod ${namespace}/${name} now, so its replacement waits.`,
+          ),
+        ),
       ...pods.map(({ namespace, name, uid }) => ({
         ...result(`evicting pod ${namespace}/${name}`),
         key: uid,

@@ -45,7 +45,7 @@ export const volumesMoveCommand: Command = {
       return terminal.out(`${claim}: the move is cancelled, and the data stays where it was\n`);
     }
     const isDryRun = args.isSet('dry-run') === true;
-    const move = await moveVolumes(context, {
+    const { move, keepsOldData } = await moveVolumes(context, {
       namespace,
       claims: [claim, ...others],
       node: to === 'any' ? undefined : to,
@@ -56,6 +56,6 @@ export const volumesMoveCommand: Command = {
     if (isDryRun)
       return terminal.out(`${claimsOfMove(move)} would move to ${move.status.node} (dry run)\n`);
     terminal.out(movedText(move));
-    return terminal.err(oldDataText(move));
+    return terminal.err(keepsOldData ? oldDataText(move) : '');
   },
 };

@@ -148,9 +148,11 @@ export const volumesUndeleteCommand: Command = {
     const timeoutMs = secondsFlag(args, 'timeout', DEFAULT_TIMEOUT, { allowsZero: true }) * 1_000;
     const { namespace } = await session();
     const options = { namespace, claim, name, id: args.text('copy'), timeoutMs };
-    const { zone, status } = await undeleteVolume(await openTrashContext(invocation), options);
+    const copy = await undeleteVolume(await openTrashContext(invocation), options);
     terminal.out(
-      `Claim ${namespace}/${name} has its data again, on ${placeOf(zone, status.node)}.\n`,
+      typeof copy === 'string'
+        ? `Claim ${namespace}/${name} exists, so nothing was changed. It was undeleted from copy ${copy}.\n`
+        : `Claim ${namespace}/${name} has its data again, on ${placeOf(copy.zone, copy.status.node)}.\n`,
     );
   },
 };

@@ -134,6 +134,13 @@ async function runOnSite(
   }
 }
 
+async function printLogs(site: Site, { print, logPattern }: RunOptions): Promise<void> {
+  if (logPattern === undefined) return;
+  for (const name of site.addresses.keys())
+    for (const line of (await site.machine(name).readPeerLog()).split('\n'))
+      if (logPattern.test(line)) print?.(`${name} ${line}`);
+}
+
 export async function runInstalledSequence(
   sequence: Sequence,
   options: RunOptions = {},
@@ -143,12 +150,13 @@ export async function runInstalledSequence(
     hasSsh: true,
     hasWireGuard: true,
   });
-  const result = await runOnSite(site, sequence, options).finally(async () => {
-    for (const name of options.logPattern === undefined ? [] : names)
-      for (const line of (await site.machine(name).readPeerLog()).split('\n'))
-        if (options.logPattern?.test(line) === true) options.print?.(`${name} ${line}`);
+  let result: SequenceResult;
+  try {
+    result = await runOnSite(site, sequence, options);
+    await printLogs(site, options);
+  } finally {
     await site.close();
-  });
+  }
   const [uncaught] = takeUncaughtErrors();
   const crash = uncaught === undefined ? undefined : { check: 'crash', message: uncaught };
   return { ...result, violation: result.violation ?? crash };

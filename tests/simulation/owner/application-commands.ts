@@ -27,9 +27,11 @@ const deleteWorkload: OwnerCommand = ({ laptop, apps, undoSteps }, { args: [app 
 /** Runs `volumes undelete`, and follows its advice. Resolves with whether the owner need not repeat it. */
 const finishUndeletion: OwnerCommand = async (owner, { args: [app = ''], zone }) => {
   const { laptop, checker, apps, unreplicatedDeletions } = owner;
-  const { isDone, output } = await checker.undelete(app, () =>
-    laptop.run(zone, `volumes undelete ${claimNameOf(app)} --timeout 30s`),
-  );
+  const { isDone, output } = await checker.undelete(app, async () => {
+    const result = await laptop.run(zone, `volumes undelete ${claimNameOf(app)} --timeout 30s`);
+    // A repeated run succeeds, and takes nothing from the trash.
+    return { ...result, isDone: result.isDone && !result.output.includes('nothing was changed') };
+  });
   const hasNoCopy = output.includes('The trash has no copy of claim');
   if (hasNoCopy) checker.expectNoCopy(app);
   const isOver = isDone || hasNoCopy || output.includes('exists, so nothing was changed');

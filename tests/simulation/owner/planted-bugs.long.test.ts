@@ -5,6 +5,7 @@ import { expectPass } from './expect-pass.ts';
 import { generateSequence } from './generator.ts';
 import { KEPT_SEQUENCES } from './kept-sequences.ts';
 import { PLANTED_BUGS } from './planted-bugs.ts';
+import { generateProjectSequence } from './project/generator.ts';
 import { runWithPlantedBug } from './with-planted-bug.ts';
 
 const SEED_LIMIT = 300;
@@ -20,10 +21,15 @@ async function findFailure(bug: string, flags: readonly string[]): Promise<numbe
 
 describe('the simulated owner, with a planted bug', function () {
   this.timeout(3_600_000);
-  for (const { name, says, seed } of PLANTED_BUGS) {
+  for (const { name, says, seed, isOfProject } of PLANTED_BUGS) {
     it(`finds unaided that ${says}`, async () => {
-      const failed = await findFailure(name, [`--seed=${seed}`, `--count=${SEED_LIMIT}`]);
-      await expectPass(generateSequence(failed));
+      const flags = [
+        `--seed=${seed}`,
+        `--count=${SEED_LIMIT}`,
+        ...(isOfProject ? ['--project'] : []),
+      ];
+      const generate = isOfProject ? generateProjectSequence : generateSequence;
+      await expectPass(generate(await findFailure(name, flags)));
     });
   }
 

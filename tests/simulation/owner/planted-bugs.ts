@@ -1,4 +1,4 @@
-// Planted bugs that lose a claim's data. Each removes all guards against one fault, which the owner must then find.
+// Planted bugs that lose a claim's data or disturb an operation. Each removes all guards against one fault, which the owner must then find.
 
 import type { SourceEdit } from '../source-edit.ts';
 
@@ -8,6 +8,8 @@ export interface PlantedBug {
   readonly edits: readonly SourceEdit[];
   /** A seed whose generated sequence fails with the bug. After a change of the generator, search for another. */
   readonly seed: number;
+  /** Whether it takes the owner of a project to find it. */
+  readonly isOfProject?: true;
 }
 
 /** A zone other than the home zone deletes its mirror of a claim together with a standby. */
@@ -66,5 +68,41 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
       ['primary-plan.js', 'isSpreadEnding(facts) &&', 'false &&'],
     ],
     seed: 129,
+  },
+  {
+    name: 'database-stops-first',
+    says: 'a reboot stops the database, and then waits for other pods',
+    edits: [
+      ['drain-plan.js', 'move.evicted ?? []', '[...(move.evicted ?? []), ...(move.stuck ?? [])]'],
+    ],
+    seed: 133,
+    isOfProject: true,
+  },
+  {
+    name: 'daemonset-blocks-removal',
+    says: 'the removal of a machine waits for the pods of a DaemonSet',
+    edits: [
+      [
+        'drain-plan.js',
+        '.find(isMoveHolder)',
+        ".find((pod) => isMoveHolder(pod) || (maintenance.spec.type === 'leave' && isOfMachine(pod)))",
+      ],
+    ],
+    seed: 15,
+    isOfProject: true,
+  },
+  {
+    name: 'rollback-is-lost',
+    says: 'a repeated deployment takes the broken version for the previous one',
+    edits: [['failed-rollout.js', '(await readVersions(objects)).at(-1)?.services ?? []', '[]']],
+    seed: 92,
+    isOfProject: true,
+  },
+  {
+    name: 'outage-blocks-deployment',
+    says: 'nothing can be deployed while a zone is down',
+    edits: [['deploy/protection.js', 'survival.storedGoal === survive &&', 'false &&']],
+    seed: 31,
+    isOfProject: true,
   },
 ];

@@ -39,7 +39,7 @@ export function deletionProblems(
       title: `${subjectText(subject)} is being deleted`,
       why: shortened(
         isUsed
-          ? `it is still used by pod ${users.join(', ')}${isErased ? ', and its data is erased when no pod uses it' : ''}`
+          ? `it is still used by pod ${users.join(', ')}${isErased ? ', and its volume is deleted when no pod uses it' : ''}`
           : `it waits for the finalizer ${finalizers.join(', ')}`,
       ),
       remedies: [

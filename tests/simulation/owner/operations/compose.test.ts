@@ -8,6 +8,37 @@ import { runOnSite } from './site.ts';
 const POD_NAMES = 'get pods -o name';
 
 describe('a Compose project on simulated machines', () => {
+  it('keeps an update although the machine of an unchanged database is off', () =>
+    runOnSite(
+      { aws: 3 },
+      async ({ skein, skeinFails, write, machines, member, database, world }) => {
+        const project = (version: number): string =>
+          JSON.stringify({
+            name: 'shop',
+            services: {
+              db: { image: 'registry.test/db:1', restart: 'always', volumes: ['data:/data'] },
+              web: {
+                image: 'registry.test/db:1',
+                restart: 'always',
+                labels: { version: `v${version}` },
+              },
+            },
+            volumes: { data: {} },
+          });
+        write('compose.yaml', project(1));
+        await skein('deploy');
+        await database.expectWriting();
+        machines.cutPower(member(database.machine()));
+        await world.sleep(60);
+        write('compose.yaml', project(2));
+        assert.match(
+          await skeinFails('deploy --timeout 90s'),
+          /db failed: .* The other services are deployed/,
+        );
+        assert.match(await skein('get deployment web -o json'), /"v2"/);
+      },
+    ));
+
   it('is deployed, changed, rolled back, stopped and removed, and its database keeps every write', () =>
     runOnSite({ aws: 2 }, async ({ skein, skeinFails, write, database }) => {
       assert.match(await skein('compose config'), /registry.test\/db:1/);

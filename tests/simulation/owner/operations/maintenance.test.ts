@@ -92,6 +92,28 @@ describe('a maintenance', () => {
       assert.doesNotMatch(await skein('get nodes -o json'), MARKS);
     }));
 
+  it('warns of each pod whose replacement has no machine', () =>
+    runOnSite({ aws: 1 }, async (site) => {
+      const node = await deployed(site);
+      assert.match(
+        await site.skein(`drain ${node}`),
+        /Warning: no other machine can run pod shop\/web-/,
+      );
+    }));
+
+  it('names the old data of a volume that a cancelled removal has moved', () =>
+    runOnSite({ aws: 2 }, async (site) => {
+      const node = await deployed(site);
+      const pod = { spec: { nodeName: node, terminationGracePeriodSeconds: 600 } };
+      await site.skein(
+        `run slow --image registry.test/db:1 --overrides ${JSON.stringify(pod)} --command -- simulate stubborn`,
+      );
+      const output = await site.skeinFails(`machines remove ${node} --yes --force`, {
+        interruptAfterMs: 40_000,
+      });
+      assert.match(output, /The old data stays until you run: skein delete pvc data-old-/);
+    }));
+
   it('lets two reboots take turns', () =>
     runOnSite({ aws: 3 }, async (site) => {
       const { skein, world } = site;

@@ -20,6 +20,8 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
     '9 project: wait 20; backup kill=3; again; restore interrupt=3; again; restore kill=3; again',
   'a repeated volume move reports the result of the first':
     '1 project: add aws 1; wait 20; move-volume last kill=1; wait 30; again',
-  '`compose down` waits for the pods to stop': '1 project: down',
+  '`compose down` waits for the pods to stop':
+    '1 project agent: down; down undeploy interrupt=6; again',
+  'a repeated undelete succeeds': '1 project: erase kill=4; again',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
 };

@@ -5,6 +5,8 @@ import type { SiteMachine } from './site.ts';
 
 /** A reboot, or the last copy of a volume, takes a third of this. */
 const PAUSE_LIMIT_SECONDS = 60;
+/** Less than `web` takes to move. */
+const EARLY_STOP_LIMIT_SECONDS = 3;
 /** A machine may begin a requested reboot this long after the command has ended. */
 const REBOOT_DELAY_MS = 10_000;
 
@@ -52,6 +54,32 @@ function watchDatabasePauses(owner: ProjectOwner): void {
   });
 }
 
+/** A database that cannot move stops with its machine, and not while other pods are still leaving. */
+function watchRebootOrder(owner: ProjectOwner): void {
+  const { world, database, services, project, running } = owner;
+  let last: { readonly machine: SiteMachine; readonly reboots: number } | undefined;
+  let earlySeconds = 0;
+  world.every(1, () => {
+    const runningOn = database.machine() === undefined ? undefined : database.lastMachine();
+    if (runningOn !== undefined) last = { machine: runningOn, reboots: runningOn.reboots() };
+    if (last === undefined) return;
+    const { machine, reboots } = last;
+    const isEarly =
+      runningOn === undefined &&
+      project.goal === 'nothing' &&
+      machine.reboots() === reboots &&
+      services.machinesOf('web').includes(machine) &&
+      [...owner.unfinished].every(
+        (operation) => running.has(operation) && operation.reboots?.includes(machine.name),
+      ) &&
+      owner.cordoned.size === 0 &&
+      isOnlyPlannedWork(owner);
+    earlySeconds = isEarly ? earlySeconds + 1 : 0;
+    if (earlySeconds > EARLY_STOP_LIMIT_SECONDS)
+      world.fail('paused', `the database stops before web during ${runningLines(owner)}`);
+  });
+}
+
 /** A reboot is wanted until its command has said that it is over. That of a killed command may still happen. */
 function watchReboots(owner: ProjectOwner): void {
   const { world, machines, running, killed } = owner;
@@ -71,5 +99,6 @@ function watchReboots(owner: ProjectOwner): void {
 export function watchPlannedWork(owner: ProjectOwner): void {
   watchWeb(owner);
   watchDatabasePauses(owner);
+  watchRebootOrder(owner);
   watchReboots(owner);
 }
