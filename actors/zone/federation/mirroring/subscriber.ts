@@ -10,7 +10,7 @@ import type { MessageStream } from '../../../../mesh/index.ts';
 import type { Logger, Timer } from '../../../../runtime/index.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
-import type { KindId, ObjectKey } from '../../../kinds/kinds.ts';
+import type { ObjectKey } from '../../../kinds/kinds.ts';
 import {
   cursorRecords,
   syncedNamespacesOf,
@@ -21,11 +21,11 @@ import {
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { isOptionalKind, namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsAgreedBy } from '../../../objects/federation/optional-kinds.ts';
-import { hasOriginals } from '../../../objects/federation/originals.ts';
+import { handOver } from './handover.ts';
 import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
 import { ownZone, isSpreadTo, spreadOf } from '../../../objects/federation/charter.ts';
 import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
-import { compare, lostMirrors, type Comparison, type Listed } from './comparison.ts';
+import { compare, lostMirrors, type Comparison } from './comparison.ts';
 import {
   publisherMessage,
   type SubscriberMessage,
@@ -34,17 +34,9 @@ import {
 } from './change-stream.ts';
 import { acceptedKey, acceptedPrefix, conflictChange, conflictOf } from './mirror-conflict.ts';
 import type { Found } from './mirror-conflict.ts';
-import { formerOriginals, lastKnown } from './former-home.ts';
-import { findUnreplicatedWrites } from './unreplicated-writes.ts';
 import type { MirrorChange } from './mirror-step.ts';
 import { planMissing, receivedDeletions, withCause, type MirrorFacts } from './missing-objects.ts';
-import {
-  openReplays,
-  replay,
-  restoreAtHome,
-  yieldedCreations,
-  type ReplayWrite,
-} from './write-replay.ts';
+import { openReplays, replay, restoreAtHome, type ReplayWrite } from './write-replay.ts';
 import { altersObject } from './rollback.ts';
 import { publishedNamespace, rangeOf } from './published-keys.ts';
 import { createMirrorWriter, type MirrorWriterDependencies } from './mirror-writer.ts';
@@ -213,43 +205,6 @@ export async function mirrorZone(
     if (needsList(namespace)) askAgain(namespace);
   };
 
-  /** Runs in a former home zone: records what its successor never saw, and turns the rest into mirrors. */
-  const handOver = async (
-    message: List,
-    kinds: readonly KindId[],
-    keys: Listed['keys'],
-  ): Promise<void> => {
-    const { namespace, knownKinds = [] } = message;
-    const takeover = {
-      namespace,
-      home: zone,
-      known: lastKnown(records, message),
-      kinds,
-      knownKinds,
-    };
-    const late = findUnreplicatedWrites(objects.view, records, takeover, clock.wallMs());
-    if (late.length > 0) {
-      const warning = 'a namespace has unreplicated writes that its new home zone never received';
-      log.warn(warning, {
-        namespace,
-        home: zone,
-        objects: late.length,
-        remedy: 'skein zones late',
-      });
-    }
-    await writeHere([...late, ...formerOriginals(objects.view, records, takeover)]);
-    await writeHere(yieldedCreations(openReplays(objects.view, records, namespace, zone), keys));
-  };
-
-  /**
-   * Runs in a former home zone whose successor has been succeeded in turn, so no zone knows what it had mirrored. All
-   * objects become mirrors, and the deletion records tell the deleted ones from those that the home zone never received.
-   */
-  const handOverAll = ({ namespace }: List, kinds: readonly KindId[]): Promise<void> => {
-    const takeover = { namespace, home: zone, known: records.revision(), kinds, knownKinds: kinds };
-    return writeHere(formerOriginals(objects.view, records, takeover));
-  };
-
   const listed = async (message: List): Promise<void> => {
     const { namespace, term, epoch, keys, isLast, isAdopting } = message;
     const list = lists.get(namespace) ?? new Map<string, { revision: number; uid: string }>();
@@ -267,9 +222,7 @@ export async function mirrorZone(
     const kinds = kindsAgreedBy(records, namespace, [self]).filter((kind) =>
       message.kinds?.includes(kind),
     );
-    if (message.known > 0) await handOver(message, kinds, list);
-    else if (message.deleted !== undefined && hasOriginals(records, namespace))
-      await handOverAll(message, kinds);
+    await handOver({ ...deps, write: writeHere }, { message, home: zone, kinds, keys: list });
     const known = synced.get(namespace);
     const isSameLog = known === undefined || known[1] === epoch;
     const mayRollBack =
