@@ -263,6 +263,12 @@ async function whyUnbound(
   return `the claim is not bound: see skein why pvc/${name} -n ${namespace}`;
 }
 
+/** The deletion of a namespace takes with it the volume that an earlier run had reserved. */
+const isDeletedAgain = async (context: TrashContext, volume: string): Promise<boolean> =>
+  (await readTrash(context)).copies.some(
+    ({ status }) => status.volume === volume && status.hasData && status.role !== 'standby',
+  );
+
 /** Names a zone that has the new claim, and does not know yet where its volume is. */
 async function zoneUnaware(
   zones: Trash['zones'],
@@ -326,7 +332,15 @@ export async function undeleteVolume(
       : { metadata, spec: { ...spec, volumeName: volume } };
   const claims = writer.api.persistentVolumeClaims(namespace);
   await until(() => unlessExisting(claims.create(manifest)));
-  await until(() => whyUnbound(trash.zones, holder, volume, options));
+  await until(async () => {
+    const why = await whyUnbound(trash.zones, holder, volume, options);
+    if (why === undefined || !(await isDeletedAgain(context, volume))) return why;
+    // Without its volume, the claim would get an empty one.
+    await claims.deleteIfPresent(name);
+    throw refused(
+      `The volume for claim ${namespace}/${name} was deleted meanwhile, and its data is in the trash again. Repeat this command to continue.`,
+    );
+  });
 
   await until(() => zoneUnaware(trash.zones, holder, options));
   // From now on the volume itself ties the claim to its zone.

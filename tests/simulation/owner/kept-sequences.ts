@@ -213,4 +213,9 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
       '260065 files pg: unspread; wait 15; spread aws,office,paris; wait 15; erase files; undelete files @paris &; unspread &; wait 10',
     found: '`volumes undelete` creates a second namespace in a zone that the first one has left',
   },
+  {
+    sequence:
+      '280308 files pg: drop-standby pg @office; erase pg; erase files @aws; drop-standby files; wait 0.3; undelete pg @office; undelete files @paris &; wait 0.3; start-over undelete; wait 0.3; erase files @office &; wait 1; undelete files &; wait 10',
+    found: '`volumes undelete` leaves a claim behind whose volume went with a deleted namespace',
+  },
 ];

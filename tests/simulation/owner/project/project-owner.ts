@@ -46,8 +46,8 @@ export interface ProjectOwner extends ProjectSite {
   readonly remedies: Set<string>;
   readonly removedZones: Set<string>;
   readonly faults: SiteFaults;
-  /** How many upgrades the owner has begun. */
-  upgradeCount: number;
+  /** The numbers of the last upgrade that was begun, and of the last that has succeeded or was cancelled. */
+  readonly upgrades: { begun: number; ended: number };
   readonly project: {
     lastVersion: number;
     /** The last version whose deployment has succeeded. */

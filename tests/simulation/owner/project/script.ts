@@ -109,7 +109,7 @@ export function projectScript(site: ProjectSite, { setup, steps }: Sequence): Ow
     ...site,
     parts: setup.apps,
     faults: createSiteFaults(site),
-    upgradeCount: 0,
+    upgrades: { begun: 0, ended: 0 },
     unfinished: new Set(),
     running: new Set(),
     killed: new Set(),
