@@ -1,7 +1,7 @@
 // Spreads a namespace over several zones: writes its Placement, binds the zones' administrators, and awaits the result.
 
 import type { Api } from '../client/api/api.ts';
-import type { Fields, Collection } from '../client/api/collection.ts';
+import type { Fields, Collection, RequestOptions } from '../client/api/collection.ts';
 import type { PlacementSpec, Stored } from '../../actors/index.ts';
 import type { OperationContext } from '../client/session.ts';
 import type { Terminal } from '../shell/terminal.ts';
@@ -49,17 +49,18 @@ async function put<T extends { readonly metadata: object }>(
   collection: Pick<Collection<T>, 'patch' | 'create'>,
   name: string,
   fields: Fields<T> & { readonly metadata?: object | null | undefined },
+  options: RequestOptions = {},
 ): Promise<T> {
   try {
-    return await collection.patch(name, fields);
+    return await collection.patch(name, fields, options);
   } catch (error) {
     if (!isNotFound(error)) throw error;
   }
   return collection
-    .create({ ...fields, metadata: { ...fields.metadata, name } })
+    .create({ ...fields, metadata: { ...fields.metadata, name } }, options)
     .catch((error: unknown) => {
       if (!alreadyExists(error)) throw error;
-      return collection.patch(name, fields);
+      return collection.patch(name, fields, options);
     });
 }
 
@@ -219,11 +220,18 @@ export async function spreadNamespace(
   };
   // A zone that has left the namespace can no longer write to it.
   const isLeaving = here !== undefined && isDropped(here);
-  if (isLeaving) await bind();
-  const placed = await inNamespace(api, namespace, () =>
-    put<Placement>(api.placements(namespace), PLACEMENT, placementFields(options, zones, others)),
-  );
-  if (!isLeaving) {
+  // A new Placement comes last, because `protect` and `undelete` take it to mean that an earlier run has finished.
+  const bindsFirst = isLeaving || presentHome === undefined;
+  const fields = placementFields(options, zones, others);
+  const placed = await inNamespace(api, namespace, async () => {
+    const placements = api.placements(namespace);
+    if (bindsFirst) {
+      await put<Placement>(placements, PLACEMENT, fields, { query: { dryRun: 'All' } });
+      await bind();
+    }
+    return put<Placement>(placements, PLACEMENT, fields);
+  });
+  if (!bindsFirst) {
     await throughOutage(client, terminal.interrupted, bind).catch((error: unknown) => {
       // The server's message says that nothing was changed, which is true only of this last request.
       if (asFailure(error).status?.code !== 503) throw error;

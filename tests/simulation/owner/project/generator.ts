@@ -87,7 +87,7 @@ const WRITE_COUNTS: Readonly<Record<string, number>> = {
   add: 12,
   deploy: 30,
   rollback: 8,
-  protect: 6,
+  protect: 10,
   reboot: 8,
   remove: 8,
   down: 8,

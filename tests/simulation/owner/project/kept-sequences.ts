@@ -23,5 +23,7 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
   '`compose down` waits for the pods to stop':
     '1 project agent: down; down undeploy interrupt=6; again',
   'a repeated undelete succeeds': '1 project: erase kill=4; again',
+  'a killed `protect` leaves built images usable after a failover':
+    '1 project: add office 1; add paris 1; wait 45; protect zone kill=7; again; wait 20; off aws 60; wait 90',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
 };

@@ -144,5 +144,7 @@ export function projectScript(site: ProjectSite, { setup, steps }: Sequence): Ow
     await Promise.all(background);
     await finishWork(owner, attempt);
     await checkEnd(owner);
+    // Repeated operations may have had company, so that none of their refusals was judged.
+    await performStep(owner, attempt, parseStep('deploy'));
   };
 }
