@@ -20,6 +20,7 @@ import { readArchives, releaseFinder } from './releases.ts';
 import { apiSponsor, sshSponsor, type Sponsor } from './sponsor.ts';
 import { quote, type Connections } from './ssh.ts';
 import {
+  awaitFounder,
   finishFounding,
   inviteAdministrator,
   markFounder,
@@ -178,13 +179,20 @@ export async function addMachines(terminal: Terminal, options: AdditionOptions):
   const known = await currentCluster(terminal, options);
   if (known !== undefined && !(known instanceof CommandFailure))
     await assertAdministrator(known.client, 'add machines');
-  const machines = await inspectAll(destinations, connections, terminal).catch((error: unknown) => {
-    throw known instanceof CommandFailure ? known : error;
-  });
+  const inspected = await inspectAll(destinations, connections, terminal).catch(
+    (error: unknown) => {
+      throw known instanceof CommandFailure ? known : error;
+    },
+  );
   const current =
     known instanceof CommandFailure
-      ? await signInThroughMember(terminal, options, machines, known)
+      ? await signInThroughMember(terminal, options, inspected, known)
       : known;
+  const machines = await Promise.all(
+    inspected.map(async (machine) =>
+      current === undefined ? machine : awaitFounder({ client: current.client, terminal }, machine),
+    ),
+  );
   const target = await findTarget(current, zone, machines);
   const members = (await target.sponsor?.members()) ?? [];
   if (!installFlags.some((flag) => flag.startsWith('--name')))

@@ -4,12 +4,15 @@
 // one that was federated by hand, whose administrators have chosen who has rights there.
 
 import { certifiedUser, signInAgain } from '../access/zone-logins.ts';
-import type { Session } from '../client/session.ts';
+import type { OperationContext, Session } from '../client/session.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { FOUNDER_MARK } from './service/service-program.ts';
-import { OWN_SKEIN, type Inspected } from './inspection.ts';
+import { inspect, OWN_SKEIN, type Inspected } from './inspection.ts';
+import { waitFor } from '../client/waiting.ts';
 import { progressPrinter } from './machine-list.ts';
 import { quote } from './ssh.ts';
+
+const START_TIMEOUT_MS = 30_000;
 
 export interface Founding {
   readonly zone: string;
@@ -24,6 +27,19 @@ export const markFounder = ({ remote }: Inspected, from: string): Promise<unknow
 
 export const unmarkFounder = ({ remote }: Inspected): Promise<unknown> =>
   remote.run(`rm -f ${FOUNDER_MARK}`);
+
+/** Inspects a machine again while the peer with which a killed run has founded a zone is still starting. */
+export function awaitFounder(
+  { client, terminal }: OperationContext,
+  machine: Inspected,
+): Promise<Inspected> {
+  return waitFor(client, terminal.interrupted, () => inspect(machine.remote), {
+    initial: machine,
+    until: ({ foundedFrom, hasService, peer }) =>
+      foundedFrom === undefined || !hasService || peer !== undefined,
+    timeoutMs: START_TIMEOUT_MS,
+  });
+}
 
 /** Resolves with a link of the machine's zone. */
 export async function inviteAdministrator({ remote }: Inspected, name: string): Promise<string> {

@@ -25,5 +25,7 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
   'a repeated undelete succeeds': '1 project: erase kill=4; again',
   'a killed `protect` leaves built images usable after a failover':
     '1 project: add office 1; add paris 1; wait 45; protect zone kill=7; again; wait 20; off aws 60; wait 90',
+  'a repeated `machines add` waits for the zone that a killed one is founding':
+    '1 project: add office 1 kill=7; again',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
 };
