@@ -11,11 +11,14 @@ import type { Connections } from './ssh.ts';
 import { DRAIN_TIMEOUT_SECONDS } from './draining.ts';
 import { runMaintenance } from './maintenance/following.ts';
 import { drainLines } from './maintenance/maintenance-text.ts';
-import type { Session } from '../client/session.ts';
+import type { OperationContext, Session } from '../client/session.ts';
+import { waitFor } from '../client/waiting.ts';
 import type { Terminal } from '../shell/terminal.ts';
 
 /** The service stays stopped with this exit code once its peer has left. */
 const HAS_LEFT = `test "$(systemctl show --property=ExecMainStatus --value skein)" != 78 || echo left`;
+
+const EXIT_TIMEOUT_MS = 15_000;
 
 export interface RemovalOptions {
   readonly destinations: readonly string[];
@@ -27,6 +30,22 @@ export interface RemovalOptions {
 
 const hasLeft = async ({ remote }: Inspected): Promise<boolean> =>
   /^left$/m.test(await remote.run(HAS_LEFT));
+
+/** A peer that has just left this zone responds for a moment longer. Resolves with the machine as it is after that. */
+async function afterLeaving(
+  { client, terminal }: OperationContext,
+  machine: Inspected,
+  memberIds: readonly string[],
+): Promise<Inspected> {
+  const { peer } = machine;
+  if (peer === undefined || memberIds.includes(peer.peer)) return machine;
+  if (peer.zone !== (await client.api.peerStatuses.get('self')).status.zone) return machine;
+  const isGone = await waitFor(client, terminal.interrupted, () => hasLeft(machine), {
+    until: Boolean,
+    timeoutMs: EXIT_TIMEOUT_MS,
+  });
+  return isGone ? { ...machine, peer: undefined } : machine;
+}
 
 /** Only a member of this zone is drained, and only a machine whose peer has left is purged without that. */
 async function checkRemovable(machine: Inspected, members: readonly PeerObject[]): Promise<void> {
@@ -110,13 +129,18 @@ export async function removeMachines(
   await assertAdministrator(client, 'remove machines');
   const members = await apiSponsor(client).members();
   const memberIds = members.map(({ spec }) => spec.peerId);
-  const machines = await inspectAll(destinations, connections, terminal).catch((error: unknown) => {
-    const { exitCode, message } = asFailure(error);
-    throw new CommandFailure(
-      exitCode,
-      `${message}\nFor a machine that is gone, run \`skein peers remove NAME\`.`,
-    );
-  });
+  const inspected = await inspectAll(destinations, connections, terminal).catch(
+    (error: unknown) => {
+      const { exitCode, message } = asFailure(error);
+      throw new CommandFailure(
+        exitCode,
+        `${message}\nFor a machine that is gone, run \`skein peers remove NAME\`.`,
+      );
+    },
+  );
+  const machines = await Promise.all(
+    inspected.map((machine) => afterLeaving({ client, terminal }, machine, memberIds)),
+  );
   for (const machine of machines) await checkRemovable(machine, members);
   if (memberIds.every((id) => machines.some(({ peer }) => peer?.peer === id)))
     throw refused(

@@ -27,5 +27,7 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
     '1 project: add office 1; add paris 1; wait 45; protect zone kill=7; again; wait 20; off aws 60; wait 90',
   'a repeated `machines add` waits for the zone that a killed one is founding':
     '1 project: add office 1 kill=7; again',
+  'a repeated `machines remove` waits for the peer that has just left':
+    '1 project: add aws 1; wait 20; remove db kill=5; again',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
 };
