@@ -147,7 +147,7 @@ function imageCause(
   if (LOST_IMAGE.test(error)) {
     const text =
       'Run `skein deploy` again in the folder of its Compose project, or load the image again with `skein images load`';
-    return { why: `${why}: no machine has it any more`, evidence, remedies: [{ text }] };
+    return { why: `${why}: no machine can serve it now`, evidence, remedies: [{ text }] };
   }
   if (reason === 'ErrImageNeverPull') {
     const text = 'Set imagePullPolicy to IfNotPresent, or load the image with `skein images load`';
