@@ -44,6 +44,7 @@ export interface Trash {
   readonly zones: readonly [ZoneClient, ...ZoneClient[]];
   /** A sentence for each machine or zone whose copies are unknown. */
   readonly unknown: readonly string[];
+  readonly lacksZones: boolean;
   /** The volumes on machines that responded that may be about to reach the trash. */
   readonly pending: DeletedVolumeList['pending'];
 }
@@ -98,7 +99,13 @@ export async function readTrash(context: TrashContext): Promise<Trash> {
     value.pending.filter(({ node }) => !value.unknown.some((machine) => machine.node === node)),
   );
   const unknown = [...failures, ...machines];
-  return { copies: newestFirst(copies), zones: results, unknown, pending };
+  return {
+    copies: newestFirst(copies),
+    zones: results,
+    unknown,
+    lacksZones: failures.length > 0,
+    pending,
+  };
 }
 
 export const unknownText = ({ unknown }: Pick<Trash, 'unknown'>): string =>

@@ -97,6 +97,12 @@ const nameTaken = ({ namespace, name }: UndeleteOptions): Error =>
     `Claim ${namespace}/${name} exists, so nothing was changed. To replace its data, stop its pods (\`skein compose stop SERVICE\`, or scale its workload to 0), delete the claim, and add --copy ID with a copy from \`skein volumes trash\`. To get a copy beside it, add --as ${name}-undeleted.`,
   );
 
+/** A zone that is cut off does not know whether another has taken over, and has deleted the claim. */
+const nameInDoubt = ({ namespace, name }: UndeleteOptions): Error =>
+  refused(
+    `Nothing was changed: claim ${namespace}/${name} is still here, but a zone that does not respond may have deleted it. Repeat this command once \`skein zones\` shows all as reachable. To get a copy beside it, add --as ${name}-undeleted.`,
+  );
+
 const NAME_TAKEN = 'a claim of this name exists';
 
 /** A zone that returns from an outage takes itself for the home zone for a moment, and shows what was deleted since. */
@@ -294,7 +300,9 @@ export async function undeleteVolume(
   const untilTimeout = awaitingUntil(context, options.timeoutMs);
   const trash = await settledTrash(context, options, untilTimeout);
   if (trash === undefined) {
-    const earlier = await earlierCopy((await readTrash(context)).zones, options);
+    const { zones, lacksZones } = await readTrash(context);
+    if (lacksZones && (await isSpreadIn(context.client, namespace))) throw nameInDoubt(options);
+    const earlier = await earlierCopy(zones, options);
     if (earlier === undefined) throw nameTaken(options);
     return earlier;
   }

@@ -218,4 +218,17 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
       '280308 files pg: drop-standby pg @office; erase pg; erase files @aws; drop-standby files; wait 0.3; undelete pg @office; undelete files @paris &; wait 0.3; start-over undelete; wait 0.3; erase files @office &; wait 1; undelete files &; wait 10',
     found: '`volumes undelete` leaves a claim behind whose volume went with a deleted namespace',
   },
+  {
+    sequence: '290009 pg goal: off aws 120; wait 60; erase pg; wait end+15',
+    found: "a former primary zone keeps a StatefulSet's claim that was deleted after a failover",
+  },
+  {
+    sequence: '290009 pg goal: isolate aws 120; wait 60; erase pg @office; undelete pg @aws',
+    found: '`volumes undelete` believes a cut-off zone that the deleted claim exists',
+  },
+  {
+    sequence:
+      '290037 pg goal machines=1,3,1 real-timeouts: freeze aws-p01 45; wait end-1; freeze aws-p01 45; wait end-1; freeze office-p02 45; wait 3; start-over undelete; crash office-p03 20; wait 3; stop-peer office-p02 20; wait end-1',
+    found: 'a former primary zone restarts a container on a volume that its successor has deleted',
+  },
 ];

@@ -24,6 +24,7 @@ import {
   primaryOf,
   writeRefusal,
   writtenClaims,
+  zoneThatEnded,
 } from '../../../objects/federation/primary-record.ts';
 import { isGeoVolume, nodeOfGeoVolume } from '../../../objects/storage/geo-volumes.ts';
 import { localVolumesOf } from '../../../objects/storage/local-claims.ts';
@@ -86,6 +87,11 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
   let isRetired = false;
 
   const governs = (pod: Pod): boolean => localVolumesOf(objects.view, pod).some(isGeoVolume);
+  /** The zone that took over a volume of the pod, and has deleted it since. */
+  const endingZoneOf = (pod: Pod): string | undefined =>
+    localVolumesOf(objects.view, pod)
+      .map(({ metadata }) => zoneThatEnded(records, pod.metadata.namespace, metadata.name))
+      .find((zone) => zone !== undefined);
   const namespacesHere = (): readonly string[] => [
     ...new Set(
       objects.view
@@ -127,7 +133,8 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     const primary = primaryOf(records, namespace);
     const isWriter = primary !== undefined && writtenClaims(pod, primary).length > 0;
     // Another zone has taken over, so every further write would be lost.
-    if (isWriter && primary.zone !== ownZone(records)) return setDeadline(deps, NOW, pod);
+    if ((isWriter && primary.zone !== ownZone(records)) || endingZoneOf(pod) !== undefined)
+      return setDeadline(deps, NOW, pod);
     if (!isWriter || !failsOverAutomatically(primary))
       return deps.driver.setDeadline(uidOf(pod), undefined);
     if (isHeld(namespace, primary)) {
@@ -243,6 +250,14 @@ export function createZoneFence(deps: ZoneFenceDependencies): ZoneFence {
     guard: async (pod) => {
       const namespace = pod.metadata.namespace;
       if (!proof(namespace).isLeaseHeld) await requestWithin(namespace, 'renew');
+      const endedIn = endingZoneOf(pod);
+      if (endedIn !== undefined)
+        return failed(
+          new SkeinError(
+            'conflict',
+            `its volume has outdated data: zone ${endedIn} took it over, and has deleted it since`,
+          ),
+        );
       const primary = primaryOf(records, namespace);
       const [claim] = primary === undefined ? [] : writtenClaims(pod, primary);
       const why = claim === undefined ? undefined : writeRefusal(records, primary!);

@@ -59,6 +59,7 @@ import { isAuxiliaryVolume } from '../../../objects/storage/volume-moves.ts';
 import { replicationReport } from '../../../objects/federation/writer-status.ts';
 import { affinityTo } from '../../../objects/storage/replicated-volumes.ts';
 import { conflictOf } from '../mirroring/mirror-conflict.ts';
+import { outdatedClaimOf } from './outdated-claims.ts';
 import { nodeForStandby, nodesWithSpace, type StandbySources } from './standby-nodes.ts';
 import { UNDELETED_FROM } from '../../../objects/storage/volume-trash.ts';
 
@@ -246,6 +247,8 @@ function existingVolume(
     };
     return [{ type: 'update', kind: 'PersistentVolume', object: { ...volume, spec } }];
   }
+  const outdated = outdatedClaimOf(view, records, volume);
+  if (outdated !== undefined) return [deletionOf('PersistentVolumeClaim', outdated, moment.nowMs)];
   // The volume binder frees the claim: only this zone's copy ends.
   if (isStandby(volume) && isObsoleteStandby(facts, volume, claim !== undefined))
     return [deletionOf('PersistentVolume', volume, moment.nowMs)];

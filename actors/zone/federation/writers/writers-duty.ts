@@ -80,7 +80,7 @@ export const writersDuty = (deps: WritersDependencies): DutyDefinition => ({
   name: WRITERS_DUTY,
   writes: {
     PersistentVolume: ['create', 'update', 'update-metadata', 'delete'],
-    PersistentVolumeClaim: ['create'],
+    PersistentVolumeClaim: ['create', 'delete'],
     Pod: ['delete'],
   },
   levelFeature: 'geo-volumes',

@@ -35,7 +35,7 @@ const SETUP_REASONS = new Set([
 const LOST_IMAGE = /was loaded from a file, and no machine can serve it/;
 /** The messages for a pod that may not write its geo-replicated volumes in this zone. */
 const FENCED =
-  /no majority of voting zones|persistentvolumeclaim "[^"]+" (is geo-replicated|is moving to zone|has outdated data|waits until a majority)/;
+  /no majority of voting zones|has outdated data: zone|persistentvolumeclaim "[^"]+" (is geo-replicated|is moving to zone|waits until a majority)/;
 
 type Pod = Stored<'Pod'>;
 type Cause = Pick<Problem, 'why' | 'evidence' | 'remedies'>;

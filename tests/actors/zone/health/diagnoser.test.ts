@@ -130,7 +130,7 @@ describe('the diagnoser', () => {
     ]);
     const claim = { metadata, spec: { volumeName: 'v1' } };
     const [erased] = deletionProblems('PersistentVolumeClaim', claim, { view } as Observations);
-    assert.match(erased!.why!, /its data is erased/);
+    assert.match(erased!.why!, /its volume is deleted/);
     assert.match(erased!.remedies[0]!.command!, /v1 .*Retain/);
   });
 
