@@ -176,4 +176,8 @@ export {
 } from './objects/maintenance/maintenance-record.ts';
 export { stepMaintenance, type MaintenanceHost } from './objects/maintenance/maintenance-step.ts';
 export { belongsTo } from './objects/maintenance/workloads.ts';
-export { LIFETIME_ANNOTATION, TEMPORARY_LABEL } from './kinds/meta/temporary-objects.ts';
+export {
+  isTemporary,
+  LIFETIME_ANNOTATION,
+  TEMPORARY_LABEL,
+} from './kinds/meta/temporary-objects.ts';

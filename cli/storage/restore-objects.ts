@@ -14,12 +14,13 @@ import { clientForClaim } from './volume-reports.ts';
 import { goodCopyText } from './claim-copies.ts';
 import { inZoneOfClaim } from './claim-zone.ts';
 import { podsWith } from './claim-holder.ts';
-import { withPendingRestore, isRestorePending } from '../../actors/index.ts';
+import { withPendingRestore, isRestorePending, isTemporary } from '../../actors/index.ts';
 import { collectionOf } from '../client/any-kind.ts';
 
 const LEFT = 'already exists, left unchanged';
 const RESTORED = 'restored';
 const DELETION_TIMEOUT_MS = 15_000;
+const HELPER_TIMEOUT_MS = 60_000;
 
 export interface RestoreOptions {
   /** The path of the backup's file. */
@@ -157,12 +158,16 @@ const restoreObject: typeof tryToRestore = (...args) =>
   });
 
 async function tryToRestore(
-  { client, terminal: { interrupted } }: OperationContext,
+  context: OperationContext,
   resource: Resource,
   object: ApiObject,
   { isDryRun, overwrites }: RestoreOptions,
   hasFiles: boolean,
 ): Promise<string> {
+  const {
+    client,
+    terminal: { interrupted },
+  } = context;
   const { name = '', namespace = '' } = object.metadata ?? {};
   const { find, path } = collectionOf(client, resource, namespace);
   // An interrupted restore has just deleted the claim that it could not fill.
@@ -175,7 +180,7 @@ async function tryToRestore(
   if (found !== undefined && !overwrites && !isUnfilled) return LEFT;
   // An existing claim is not overwritten, since its volume cannot change.
   if (found !== undefined && hasFiles) {
-    if (!isUnfilled) await refuseUsed(client, namespace, name);
+    if (!isUnfilled) await refuseUsed(context, { namespace, name }, isDryRun);
     return 'already exists, restoring its data';
   }
   if (!isDryRun && found === undefined) {
@@ -207,12 +212,21 @@ async function writeBack(
   }
 }
 
-/** Refuses to restore a claim that pods use, because files would change under running programs. */
-async function refuseUsed(client: Client, namespace: string, claim: string): Promise<void> {
-  const users = await podsWith(client, { namespace, name: claim });
-  if (users.length === 0) return;
-  const names = users.map(({ metadata }) => metadata.name).join(', ');
-  throw refused(`pods use it: ${names}. Scale them down, then retry.`);
+/** Refuses to restore a claim that pods use, because files would change under running programs. Waits for helper pods. */
+async function refuseUsed(
+  { client, terminal }: OperationContext,
+  claim: NamedClaim,
+  isDryRun: boolean,
+): Promise<void> {
+  const users = await waitFor(client, terminal.interrupted, () => podsWith(client, claim), {
+    until: (pods) => isDryRun || pods.length === 0 || !pods.every(isTemporary),
+    timeoutMs: HELPER_TIMEOUT_MS,
+  });
+  const names = users.filter((pod) => !isTemporary(pod)).map(({ metadata }) => metadata.name);
+  if (names.length > 0)
+    throw refused(`pods use it: ${names.join(', ')}. Scale them down, then retry.`);
+  if (users.length > 0 && !isDryRun)
+    throw refused('a backup or another command is using it. Retry once that has ended.');
 }
 
 async function emptyClaims(file: string, objects: readonly ApiObject[]): Promise<string> {

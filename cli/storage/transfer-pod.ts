@@ -14,7 +14,7 @@ import { runExec, type ExecStreams } from '../client/streams/exec-socket.ts';
 import { pathTo } from '../client/streams/joined-terminal.ts';
 import { podsWith } from './claim-holder.ts';
 import { podProblem, hasPodEnded } from './claim-pods.ts';
-import { BUILT_IN_TAR_IMAGE, type Stored } from '../../actors/index.ts';
+import { BUILT_IN_TAR_IMAGE, isTemporary, type Stored } from '../../actors/index.ts';
 import { UNDO_TIMEOUT_MS } from './storage-context.ts';
 import { asTemporary, whileRenewed } from '../client/temporary-objects.ts';
 import { cleanUp, waitFor } from '../client/waiting.ts';
@@ -70,13 +70,13 @@ function refuseUsers({ claim, namespace }: TransferTarget, users: readonly Store
 const isTransfer = ({ metadata }: Stored<'Pod'>): boolean =>
   metadata.labels?.[TRANSFER_LABEL] !== undefined;
 
-/** Refuses a claim that an application uses, and waits for the end of other transfers. */
+/** Refuses a claim that an application uses, and waits for the end of other transfers and of backups. */
 async function untilUnused(target: TransferTarget): Promise<void> {
   const readTransfers = async (): Promise<readonly Stored<'Pod'>[]> => {
     const users = await usersOf(target);
     refuseUsers(
       target,
-      users.filter((pod) => !isTransfer(pod)),
+      users.filter((pod) => !isTransfer(pod) && !isTemporary(pod)),
     );
     return users;
   };

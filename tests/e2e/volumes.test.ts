@@ -121,7 +121,8 @@ describe('volumes at a real peer', function () {
       () => logs('third'),
       (text) => text === 'kept\n',
     );
-    assert.match((await skein('volumes', 'undelete', 'data')).err, /exists.* --as /);
+    assert.match((await skein('volumes', 'undelete', 'data')).out, /nothing was changed/);
+    assert.match((await skein('volumes', 'undelete', 'data', '--copy', '0')).err, /exists.* --as /);
 
     await erase('pod/third');
     await erase('persistentvolumeclaim/data');

@@ -3,6 +3,7 @@
 import { addAbortSignal } from 'node:stream';
 import { randomUuid, SkeinError, wait, type Random, type Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
+import { TEMPORARY_LABEL } from '../../kinds/meta/temporary-objects.ts';
 import { isConditionTrue } from '../../kinds/meta/conditions.ts';
 import { isPodActive } from '../../kinds/pod/pod-status.ts';
 import { hash32 } from '../../kinds/values/stable-hash.ts';
@@ -98,10 +99,15 @@ async function startHolder(
     throw new SkeinError('unavailable', `its data is on node ${node}, which cannot be reached`);
   }
   const manifest = holderPod({ name, namespace, claim: claimName, isReadOnly: true, node });
-  const prepared = prepareCreate('Pod', manifest, {
-    nowMs: clock.wallMs(),
-    uid: randomUuid(random),
-  });
+  const metadata = { ...manifest.metadata, labels: { [TEMPORARY_LABEL]: 'holder' } };
+  const prepared = prepareCreate(
+    'Pod',
+    { ...manifest, metadata },
+    {
+      nowMs: clock.wallMs(),
+      uid: randomUuid(random),
+    },
+  );
   if (!prepared.ok) throw new SkeinError('invalid', prepared.message);
   valueOf(await write({ type: 'create', kind: 'Pod', object: prepared.object }));
   const deadlineMs = clock.monotonicMs() + MOUNT_TIMEOUT_MS;

@@ -1,6 +1,7 @@
 // Volume moves, protection, backups and restores in virtual time. The site checks each start of the database.
 
 import assert from 'node:assert/strict';
+import { holderPod, LIFETIME_ANNOTATION, TEMPORARY_LABEL } from '../../../../actors/index.ts';
 import { asTemporary } from '../../../../cli/client/temporary-objects.ts';
 import { runOnSite } from './site.ts';
 
@@ -90,6 +91,35 @@ describe("a database's volume on simulated machines", () => {
       assert.match(await skein('get pvc -o name'), /skein-backup-1/);
       await world.sleep(600);
       assert.equal(await skein('get pvc -o name'), 'persistentvolumeclaim/data\n');
+    }));
+
+  it("is restored once a helper pod has ended, which is not taken for the user's", () =>
+    runOnSite({ aws: 1 }, async ({ skein, write, database }) => {
+      await skein('deploy');
+      await database.expectWriting();
+      await skein('compose stop db');
+      write('passphrase', 'a passphrase of some length');
+      await skein(`backup all --volumes ${PASSPHRASE}`);
+      const holder = holderPod({
+        name: 'helper',
+        namespace: 'shop',
+        claim: 'data',
+        isReadOnly: true,
+        node: undefined,
+      });
+      const metadata = {
+        ...holder.metadata,
+        labels: { [TEMPORARY_LABEL]: 'holder' },
+        annotations: { [LIFETIME_ANNOTATION]: '20' },
+      };
+      write('helper.json', JSON.stringify({ apiVersion: 'v1', kind: 'Pod', ...holder, metadata }));
+      await skein('create -f helper.json');
+      assert.match(
+        await skein(`restore all pvc/data --namespace shop --overwrite ${PASSPHRASE}`),
+        /has its data/,
+      );
+      await skein('compose start db');
+      await database.expectWriting();
     }));
 
   it('comes back from a backup after its namespace and the trash are gone', () =>
