@@ -146,8 +146,10 @@ async function remainsIn(
 /** The id of the copy to which an earlier run has bound the claim, unless this run asks for another. */
 async function earlierCopy(
   zones: Trash['zones'],
-  { namespace, name, id }: UndeleteOptions,
+  { namespace, claim, name, id }: UndeleteOptions,
 ): Promise<string | undefined> {
+  // A claim of another name may have the data of any claim.
+  if (id === undefined && name !== claim) return undefined;
   const prefix = undeletedVolumeName('');
   for (const { client } of zones) {
     const { spec, status } =
