@@ -159,6 +159,10 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   'a claim is deleted with a standby volume': [
     ['actors/zone/storage/standby-release', '!isShared', 'true', 'actors/zone/storage/standby-release'],
   ],
+  "a former primary zone deletes its StatefulSet's claim": [
+    ['actors/zone/federation/writers/outdated-claims', 'return isEnded &&', 'return', 'actors/zone/federation/writers/outdated-claims'],
+    ['actors/zone/federation/writers/outdated-claims', "!isMirrorable('PersistentVolumeClaim', claim)", 'true', 'actors/zone/federation/writers/outdated-claims'],
+  ],
   "a standby's file is deleted on its former node": [
     ['actors/zone/federation/writers/volume-plan', 'status?.synced !== undefined', 'true', 'actors/zone/federation/writers/volume-plan'],
     ['actors/node/storage/local/local-provisioning', '[VACATED_NODE] === node', "[VACATED_NODE] !== ''", 'actors/node/storage/local/local-provisioning'],
