@@ -231,4 +231,13 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
       '290037 pg goal machines=1,3,1 real-timeouts: freeze aws-p01 45; wait end-1; freeze aws-p01 45; wait end-1; freeze office-p02 45; wait 3; start-over undelete; crash office-p03 20; wait 3; stop-peer office-p02 20; wait end-1',
     found: 'a former primary zone restarts a container on a volume that its successor has deleted',
   },
+  {
+    sequence:
+      '300345 files goal machines=3,1,1: move aws &; wait 10; purge @office; wait stop; retire aws &; wait 0.3; lost writer &; wait 1; move office &; purge &; wait 1; move office; wait 0.3; start-over &; wait stop; skein move shop; wait 1; retire writer &; wait 3',
+    found: 'an evacuated zone hands a new namespace over to a zone that still deletes the old one',
+  },
+  {
+    sequence: '300345 files goal: start-over &; wait 1.8; off aws 120; wait 60',
+    found: 'a zone mirrors the content of a deleted namespace again, and takes it over',
+  },
 ];

@@ -59,7 +59,12 @@ const voteAnswer = z.discriminatedUnion('type', [
 const leaseAnswer = z.object({ newest: z.number().int(), known: charterSchema.optional() });
 const followed = z.record(
   z.string(),
-  z.object({ epoch: z.number(), revision: z.number(), namespaces: z.array(z.string()) }),
+  z.object({
+    epoch: z.number(),
+    revision: z.number(),
+    namespaces: z.array(z.string()),
+    terms: z.record(z.string(), z.number()).optional(),
+  }),
 );
 
 /** Sends charter requests to other zones. */

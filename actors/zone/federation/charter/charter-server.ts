@@ -86,8 +86,9 @@ export function createCharterServer(store: Store, clock: Clock): CharterServer {
     followed: () => {
       const all = [...cursorRecords.list(view)].map(
         ([home, { epoch, revision }]): [string, MirrorProgress] => {
-          const namespaces = Object.keys(syncedNamespacesOf(view, home));
-          return [home, { epoch, revision, namespaces }];
+          const synced = Object.entries(syncedNamespacesOf(view, home));
+          const terms = Object.fromEntries(synced.map(([namespace, [term]]) => [namespace, term]));
+          return [home, { epoch, revision, namespaces: Object.keys(terms), terms }];
         },
       );
       return Object.fromEntries(all);

@@ -9,8 +9,10 @@ export interface MirrorProgress {
   /** The epoch of the home zone's Raft log. Revisions from before and after a recovery are not comparable. */
   readonly epoch: number;
   readonly revision: number;
-  /** The namespaces that the zone has mirrored completely. */
+  /** The namespaces that the zone has once mirrored completely. */
   readonly namespaces: readonly string[];
+  /** The term of each of these mirrors, or 0 if it has missed a change since. Zones of 0.4.0 and earlier omit it. */
+  readonly terms?: Readonly<Record<string, number>> | undefined;
 }
 
 /** A zone's mirroring progress, keyed by home zone. */
@@ -24,34 +26,54 @@ export interface MirroringZones {
   readonly followed: ReadonlyMap<string, MirrorProgressByHome>;
 }
 
-/** The namespace's next home zone. Undefined if no zone has a complete mirror: such a namespace does not fail over. */
+/** Whether a mirror of this term qualifies its zone as the next home zone. */
+type MirrorRule = (term: number, shared: SpreadNamespace) => boolean;
+
+/** A home zone that still works can wait until its successor has everything. */
+const isInSync: MirrorRule = (term, shared) => term === shared.term;
+/** A mirror from an earlier spread may be of a deleted namespace with the same name. */
+const isOfThisSpread: MirrorRule = (term, { since = 0 }) => term === 0 || term >= since;
+
+/** The namespace's next home zone. Undefined if no zone's mirror qualifies: such a namespace does not fail over. */
 function successorOf(
   { zones }: Charter,
   namespace: string,
-  { home, zones: allowed }: SpreadNamespace,
+  shared: SpreadNamespace,
   { followed }: MirroringZones,
+  qualifies: MirrorRule,
 ): string | undefined {
+  const { home, zones: allowed } = shared;
   let furthest: { readonly zone: string; readonly at: MirrorProgress } | undefined;
   for (const zone of allowed ?? Object.keys(zones)) {
     const { isWitness, isDrained } = zones[zone] ?? { isWitness: true };
     const at = new Map(Object.entries(followed.get(zone) ?? {})).get(home);
     if (zone === home || isWitness || isDrained) continue;
     if (at?.namespaces.includes(namespace) !== true) continue;
+    if (!qualifies(at.terms?.[namespace] ?? shared.term, shared)) continue;
     if (furthest === undefined || isFurther(at, furthest.at)) furthest = { zone, at };
   }
   return furthest?.zone;
 }
 
+export interface LeavingHomes {
+  readonly lost: ReadonlySet<string>;
+  /** A zone that works, and hands its namespaces over. */
+  readonly drained?: string | undefined;
+}
+
+export const isLeaving = ({ lost, drained }: LeavingHomes, home: string): boolean =>
+  home === drained || lost.has(home);
+
 /** The spread namespaces after moving their home zone away from these zones; the same object if nothing moves. */
 export function moveHomesFrom(
-  lost: ReadonlySet<string>,
+  leaving: LeavingHomes,
   charter: Charter,
   followers: MirroringZones,
 ): Charter['namespaces'] {
   const moves = Object.entries(charter.namespaces).flatMap(([namespace, shared]) => {
-    const home = lost.has(shared.home)
-      ? successorOf(charter, namespace, shared, followers)
-      : undefined;
+    if (!isLeaving(leaving, shared.home)) return [];
+    const rule = shared.home === leaving.drained ? isInSync : isOfThisSpread;
+    const home = successorOf(charter, namespace, shared, followers, rule);
     return home === undefined ? [] : [[namespace, { ...shared, home }] as const];
   });
   return moves.length === 0
@@ -60,8 +82,8 @@ export function moveHomesFrom(
 }
 
 /**
- * The home zone of last resort: a drained zone with a mirror, or else any zone with replicated data. If the namespace
- * left the charter, these zones would take their mirrors and standbys for obsolete.
+ * The home zone of last resort: a zone with any mirror, even if drained, or else any zone with replicated data.
+ * If the namespace left the charter, these zones would take their mirrors and standbys for obsolete.
  */
 function lastResort(
   remaining: Charter,
@@ -74,7 +96,13 @@ function lastResort(
   );
   const { writers } = shared;
   return [
-    successorOf({ ...remaining, zones: Object.fromEntries(opened) }, namespace, shared, followers),
+    successorOf(
+      { ...remaining, zones: Object.fromEntries(opened) },
+      namespace,
+      shared,
+      followers,
+      () => true,
+    ),
     writers?.zone,
     writers?.move?.to,
     writers?.standby,
@@ -87,7 +115,7 @@ function lastResort(
  */
 export function withoutZone(charter: Charter, zone: string, followers: MirroringZones): Charter {
   const { [zone]: _gone, ...zones } = charter.zones;
-  const moved = Object.entries(moveHomesFrom(new Set([zone]), charter, followers));
+  const moved = Object.entries(moveHomesFrom({ lost: new Set([zone]) }, charter, followers));
   const namespaces = moved
     .map(([namespace, shared]): [string, SpreadNamespace] => [
       namespace,

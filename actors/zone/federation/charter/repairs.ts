@@ -13,7 +13,12 @@ import {
   unreachableRecords,
   type Handover,
 } from '../../../objects/federation/home-zone.ts';
-import { moveHomesFrom, type MirroringZones } from './home-failover.ts';
+import {
+  isLeaving,
+  moveHomesFrom,
+  type LeavingHomes,
+  type MirroringZones,
+} from './home-failover.ts';
 import { mayHaveLostVotes, newestCharters } from './vote.ts';
 import { votingZones } from './voting-zones.ts';
 
@@ -79,11 +84,13 @@ export function isUnfinished(view: Records): boolean {
 const leavingHomes = (
   { zones }: Charter,
   { unreachable, self }: ZoneObservations,
-): ReadonlySet<string> =>
-  zones[self]?.isDrained === true ? new Set([...unreachable, self]) : unreachable;
+): LeavingHomes => ({
+  lost: unreachable,
+  drained: zones[self]?.isDrained === true ? self : undefined,
+});
 
 /** Whether any namespace needs a new home zone, provided that some zone has mirrored it. */
 export function hasLeavingHome(charter: Charter, observations: ZoneObservations): boolean {
   const leaving = leavingHomes(charter, observations);
-  return Object.values(charter.namespaces).some(({ home }) => leaving.has(home));
+  return Object.values(charter.namespaces).some(({ home }) => isLeaving(leaving, home));
 }

@@ -20,6 +20,7 @@ import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-ke
 import { primaryOfWorkload } from '../../../objects/federation/primary-record.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
+import { deletedUids } from '../../../objects/federation/deletion-records.ts';
 import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
 import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
 import {
@@ -200,6 +201,10 @@ function addressed(
   }
 }
 
+const wasDeleted = (records: StoreView, namespace: string): boolean =>
+  namespace !== '' &&
+  deletedUids(records, { kind: 'Namespace', namespace: '', name: namespace }).length > 0;
+
 function createStep(
   here: MirrorContext,
   key: ObjectKey,
@@ -207,9 +212,13 @@ function createStep(
   { key: storeKey, revision }: Change,
 ): MirrorStep | string {
   const { kind, namespace } = key;
+  const container = here.view.get('Namespace', '', namespace);
   // The object belongs to a new namespace of that name, and would be deleted with the old one.
-  if (isEnding(here.view.get('Namespace', '', namespace) ?? {}) && !isEnding(original))
+  if (isEnding(container ?? {}) && !isEnding(original))
     return `Namespace ${namespace} is still being deleted in this zone`;
+  // The home zone publishes the content of a deleted namespace until its pods have ended.
+  if (container === undefined && wasDeleted(here.records, namespace))
+    return `Namespace ${namespace} has been deleted`;
   const mirror = mirrorOf(here.view.kinds(), kind, original, undefined);
   if (typeof mirror === 'string') return mirror;
   const { object, compare, success } =

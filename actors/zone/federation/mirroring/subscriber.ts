@@ -121,6 +121,13 @@ export async function mirrorZone(
     synced.set(namespace, [term, epoch]);
     return storeSynced();
   };
+  const hasMissedEnd = (namespace: string): boolean => {
+    const [term = 0] = synced.get(namespace) ?? [];
+    return term > 0 && term < (spreadOf(records, namespace)?.since ?? 0);
+  };
+  /** The term of an earlier spread stays, because it shows that this zone has never had a mirror of the present one. */
+  const setOutOfSync = (namespace: string, epoch: number): Promise<void> =>
+    setSynced(namespace, hasMissedEnd(namespace) ? synced.get(namespace)![0] : 0, epoch);
 
   const report = async (namespace: string, found: Found): Promise<void> => {
     const { home } = spreadOf(records, namespace) ?? {};
@@ -194,7 +201,7 @@ export async function mirrorZone(
     if (refused.size === 0 && !isInDoubt) await setSynced(namespace, term, epoch);
     else if (refused.size > 0) {
       // Accept the home zone's new epoch, although some objects could not be written yet.
-      if (!isInDoubt && synced.has(namespace)) await setSynced(namespace, 0, epoch);
+      if (!isInDoubt && synced.has(namespace)) await setOutOfSync(namespace, epoch);
       askAgain(namespace);
     }
     for (const one of openReplays(objects.view, records, namespace, zone)) {
@@ -248,14 +255,12 @@ export async function mirrorZone(
     held.delete(namespace);
     // The cursor does not cover the objects of a newly agreed kind. If the stream breaks, they must be listed again.
     if (known?.[0] === term && isSameLog && wanted.some(isOfOptionalKind))
-      await setSynced(namespace, 0, epoch);
+      await setOutOfSync(namespace, epoch);
     const withheld = mayRollBack ? new Map<string, Change>() : undefined;
     const missing = new Set(wanted);
-    const [knownTerm = 0] = known ?? [];
-    const hasMissedEnd = knownTerm > 0 && knownTerm < (spread.since ?? 0);
     const next: Arriving = {
       ...compared,
-      facts: { ...factsOf(message), hasMissedEnd },
+      facts: { ...factsOf(message), hasMissedEnd: hasMissedEnd(namespace) },
       lacking: new Set(compared.lacking),
       term,
       epoch,
@@ -306,7 +311,7 @@ export async function mirrorZone(
         if (list.missing.size === 0) await finish(namespace, list);
       } else if (why !== undefined && !ofOtherTerm.has(namespace)) {
         // Mark the namespace as out of sync, so that the next list recovers the missing changes.
-        await setSynced(namespace, 0, epoch);
+        await setOutOfSync(namespace, epoch);
         askAgain(namespace, 0);
       } else if (held.has(namespace) && change.key === placementKey(namespace)) {
         askAgain(namespace, 0);
