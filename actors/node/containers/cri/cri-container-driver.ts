@@ -26,6 +26,7 @@ import { createEngineStreams } from './engine-streams.ts';
 import { createEngineTable } from './engine-table.ts';
 import { createImageViews } from './image-views.ts';
 import { startLogRotation } from './log-rotation.ts';
+import { startOutputRelay } from './output-relay.ts';
 import { createPodContainers, fencedStopOf, idsOf, notHere } from './pod-containers.ts';
 import { createPodFences } from './pod-fences.ts';
 import { createPodCgroups } from './pod-groups.ts';
@@ -160,7 +161,12 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
         if (table.sandboxes.of(uid).length === 0) await views.close(uid);
       }
       if (follower === undefined) restoreLogLinks(part);
-      follower ??= followEngine(client, table, log);
+      const stateDirectory = await config.stateDirectory();
+      const relayOutput = (): (() => void) =>
+        stateDirectory === undefined
+          ? () => undefined
+          : startOutputRelay(stateDirectory, statuses(), log);
+      follower ??= followEngine(client, table, relayOutput, log);
       const { logFileBytes = LOG_FILE_BYTES, logFiles = LOG_FILES } = options;
       const limits = {
         logFileBytes,

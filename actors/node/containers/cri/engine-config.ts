@@ -16,6 +16,8 @@ export interface EngineConfig {
   readonly registries: () => Promise<RegistryConfig>;
   /** The name of the sandbox (pause) image; undefined if the engine answers but does not reveal it. */
   readonly sandboxImage: () => Promise<Result<string | undefined>>;
+  /** Where containerd's CRI plugin keeps the pipes of containers; undefined for other engines, or without an answer. */
+  readonly stateDirectory: () => Promise<string | undefined>;
 }
 
 interface DumpedConfig {
@@ -23,6 +25,7 @@ interface DumpedConfig {
   readonly sandboxImage: string | undefined;
 }
 
+const stateSchema = z.object({ stateDir: z.string().min(1) });
 const imagesSchema = z.object({
   registry: z.unknown().optional(),
   pinned_images: z.object({ sandbox: z.string().optional() }).optional(),
@@ -85,5 +88,9 @@ export function createEngineConfig(
       const status = await readStatus();
       return status.ok ? ok(await nameSandboxImage(status.value).catch(() => undefined)) : status;
     },
+    stateDirectory: () =>
+      readStatus()
+        .then((status) => stateSchema.parse(JSON.parse(unwrap(status))).stateDir)
+        .catch(() => undefined),
   };
 }

@@ -26,13 +26,20 @@ export interface EngineFollower {
   readonly stop: () => void;
 }
 
-export function followEngine(client: CriClient, table: EngineTable, log: Logger): EngineFollower {
+/** `standIn` is called when the engine stops answering, and the function that it returns when the engine is back. */
+export function followEngine(
+  client: CriClient,
+  table: EngineTable,
+  standIn: () => () => void,
+  log: Logger,
+): EngineFollower {
   let timer: NodeJS.Timeout | undefined;
   let calmMs: number = RELIST_INTERVAL_MS.soon;
   let isStopped = false;
   let isAway = false;
   let events: 'none' | 'received' | 'unsupported' = 'none';
   let stopEvents = (): void => undefined;
+  let stopStandIn = (): void => undefined;
 
   const listen = (): void => {
     events = 'received';
@@ -63,6 +70,8 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
     const refreshed = await table.refresh().catch((error: unknown) => failed(asSkeinError(error)));
     if (refreshed.ok === isAway) {
       isAway = !refreshed.ok;
+      stopStandIn();
+      if (isAway && !isStopped) stopStandIn = standIn();
       // The engine may have another version or configuration after its restart.
       if (refreshed.ok && events === 'unsupported') events = 'none';
       if (refreshed.ok) log.info('the container engine is available again');
@@ -89,6 +98,7 @@ export function followEngine(client: CriClient, table: EngineTable, log: Logger)
       isStopped = true;
       clearTimeout(timer);
       stopEvents();
+      stopStandIn();
     },
   };
 }

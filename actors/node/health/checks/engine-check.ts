@@ -28,7 +28,7 @@ export const engineCheck: Check = ({ peers }) =>
     const sentence =
       dead === undefined
         ? `${name} finds no container engine socket: its pods cannot be started or stopped`
-        : `the container engine of ${name} does not answer at ${dead.path}: its pods cannot be started or stopped, and those that write logs may freeze while they count as ready`;
+        : `the container engine of ${name} does not answer at ${dead.path}: its pods cannot be started or stopped`;
     // The usual engines have their socket in a directory with the name of their unit.
     const unit = /^\/run\/([\w-]+)\/[^/]+$/.exec(dead?.path ?? '')?.[1] ?? 'containerd';
     const remedy = `check on that machine: systemctl status ${unit}; journalctl -u ${unit}`;

@@ -82,6 +82,40 @@ describe('the cri driver with a failing engine', function () {
     valueOf(await driver.stopContainer(lasting.id, 5_000));
   });
 
+  for (const [fault, begins, ends] of [
+    ['is dead', 'kill', 'start'],
+    ['hangs', 'freeze', 'thaw'],
+  ] as const)
+    it(`lets a container write more than its pipes hold while the engine ${fault}, and logs every line`, async () => {
+      await harness.close();
+      await begin({ responseTimeoutMs: 2_000 });
+      const count = 50_000;
+      const onSignal = `seq ${count}; seq ${count} >&2; echo last`;
+      const script = `trap '${onSignal}' USR1; trap 'echo back' USR2; echo ready; while :; do sleep 0.1; done`;
+      const { id } = await start(['sh', '-c', script]);
+      const { logPath } = await statusOf(id);
+      const output = (stream: string): string =>
+        [...readFileSync(logPath, 'utf8').matchAll(/^\S+ (\w+) ([FP]) (.*)\n/gm)]
+          .filter(([, name]) => name === stream)
+          .map(([, , tag, text]) => (tag === 'F' ? `${text}\n` : text))
+          .join('');
+      await harness.until(async () => output('stdout') === 'ready\n');
+      const shell = Math.min(...(await containedProcesses([id])));
+      await machine.engine[begins]();
+      try {
+        process.kill(shell, 'SIGUSR1');
+        await harness.until(async () => output('stdout').endsWith('last\n'));
+      } finally {
+        await machine.engine[ends]();
+      }
+      await harness.until(async () => (await driver.engine!()).ok);
+      process.kill(shell, 'SIGUSR2');
+      await harness.until(async () => output('stdout').endsWith('back\n'));
+      const numbers = Array.from({ length: count }, (_, index) => `${index + 1}\n`).join('');
+      assert.ok(output('stdout') === `ready\n${numbers}last\nback\n`);
+      assert.ok(output('stderr') === numbers);
+    });
+
   it('reports a timeout while the engine hangs, and creates a pod only once when it resumes', async () => {
     await harness.close();
     // Only here: an engine that works may take longer on a busy machine.

@@ -37,7 +37,12 @@ describe('an engine that sends an exit event', () => {
         return () => undefined;
       };
       const log = createRingLogger(createSystemClock());
-      follower = followEngine({ listen } as unknown as CriClient, table, log);
+      follower = followEngine(
+        { listen } as unknown as CriClient,
+        table,
+        () => () => undefined,
+        log,
+      );
     });
     follower?.stop();
     assert.deepEqual(shown, states);

@@ -84,7 +84,7 @@ describe('a diagnosis of machines', () => {
 
   it('names an engine that does not answer, and one that is unused', () => {
     deepEqual(findings({ ...good, sockets: [{ path: socket, answers: false }] }), [
-      `fault: the container engine of p1 does not answer at ${socket}: its pods cannot be started or stopped, and those that write logs may freeze while they count as ready`,
+      `fault: the container engine of p1 does not answer at ${socket}: its pods cannot be started or stopped`,
     ]);
     match(findings({ ...good, sockets: [] })[0]!, /^fault: p1 finds no container engine socket/);
     match(findings({ ...good, engines: ['process'] })[0]!, /^note: p1 runs pods as processes/);
@@ -95,7 +95,7 @@ describe('a diagnosis of machines', () => {
     const view = viewOf([{ kind: 'Node', object: { metadata: { name: 'p1' }, spec } }]);
     const survey = await surveyNode('p1', view, {} as NodeParts);
     deepEqual(findings(machineSchema.parse({ ...good, ...survey })), [
-      `fault: the container engine of p1 does not answer at ${socket}: its pods cannot be started or stopped, and those that write logs may freeze while they count as ready`,
+      `fault: the container engine of p1 does not answer at ${socket}: its pods cannot be started or stopped`,
     ]);
   });
 
