@@ -80,7 +80,10 @@ async function findCauses(
 ): Promise<readonly RootCause[]> {
   const { view, clock } = sources;
   const seen = observe(sources, clock.wallMs());
-  const finder = createCauseFinder(seen, { namespace, includesNormal: false });
+  const finder = createCauseFinder(seen, {
+    namespace,
+    includesNormal: includesNormal && about === undefined,
+  });
   const namespaces =
     namespace === ''
       ? ['', ...view.list('Namespace').map(({ metadata }) => metadata.name)]

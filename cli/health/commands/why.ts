@@ -76,21 +76,35 @@ function explanationText(
 const findingsText = (findings: readonly FindingObject[]): string =>
   findings.map((finding) => findingText(finding, Date.now())).join('\n');
 
-function printFindings(
+const isWell = (items: readonly FindingObject[]): boolean =>
+  items.every(({ status }) => status.impact === 'note');
+
+/** What lacks ready pods, for a time that is still normal during a start. */
+function startingText(starting: readonly FindingObject[], what: string): string {
+  const lines = starting
+    .filter(({ status: { impact } }) => impact === 'outage' || impact === 'degraded')
+    .map(
+      ({ status: { title, cause } }) => `  ${title}${cause === undefined ? '' : `: ${cause}`}\n`,
+    );
+  return lines.length === 0
+    ? `No problem found ${what}.\n`
+    : `Not everything is ready ${what}. That may be a normal start, so ask again in a minute:\n${lines.join('')}`;
+}
+
+async function printFindings(
   { args, terminal }: Invocation,
   items: readonly FindingObject[],
   what: string,
-): void {
+  listStarting?: () => Promise<readonly FindingObject[]>,
+): Promise<void> {
   const format = outputFormat(args.text('output'));
   if (format === 'json' || format === 'yaml') {
     return terminal.out(
       formatValue({ kind: 'FindingList', apiVersion: 'skein.dev/v1', items }, format),
     );
   }
-  const isWell = items.every(({ status }) => status.impact === 'note');
-  terminal.out(
-    [findingsText(items), isWell ? `No problem found ${what}.\n` : ''].filter(Boolean).join('\n'),
-  );
+  const verdict = isWell(items) ? startingText((await listStarting?.()) ?? [], what) : '';
+  terminal.out([findingsText(items), verdict].filter(Boolean).join('\n'));
 }
 
 /** Covers all namespaces, unless the user names one or may not see the others. */
@@ -100,16 +114,25 @@ async function whyAnything(invocation: Invocation, url: string | undefined): Pro
   const query = url === undefined ? { logs: 'true' } : { about: url, request: 'true' };
   const list = (within: string): Promise<readonly FindingObject[]> =>
     listFindings(client, within, query);
+  const listStarting = (within: string): Promise<readonly FindingObject[]> =>
+    listFindings(client, within, { ...(url !== undefined && { about: url }), starting: 'true' });
   if (
     invocation.args.text('namespace') !== undefined &&
     invocation.args.isSet('all-namespaces') !== true
   ) {
     await requireNamespace(client, namespace);
-    return printFindings(invocation, await list(namespace), `in namespace ${namespace}`);
+    return printFindings(invocation, await list(namespace), `in namespace ${namespace}`, () =>
+      listStarting(namespace),
+    );
   }
   const { items, within } = await listEverywhere(session, list);
   const where = url === undefined ? `in ${within ?? 'the cluster'}` : 'on this path';
-  printFindings(invocation, within === undefined ? items : mergeFindings(items), where);
+  await printFindings(
+    invocation,
+    within === undefined ? items : mergeFindings(items),
+    where,
+    async () => mergeFindings((await listEverywhere(session, listStarting)).items),
+  );
 }
 
 /** Turns a bare name into KIND/NAME, and a host with or without a path into a URL. */
@@ -202,7 +225,7 @@ export const whyCommand: Command = {
     if (!SCHEDULED.has(resource.plural) && from === undefined) {
       await collectionOf(client, resource, namespace).get(target.name);
       const findings = await listFindings(client, resource.namespaced ? namespace : '', about);
-      printFindings(invocation, findings, `with ${fullName(resource, target.name)}`);
+      await printFindings(invocation, findings, `with ${fullName(resource, target.name)}`);
       const forecast =
         resource.kind === 'Node' && !isValue
           ? await unlessUnavailable(fetchForecast(client, 'machine', target.name))
