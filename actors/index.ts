@@ -73,7 +73,7 @@ export type { SurvivalGoal } from './objects/storage/survival-goal.ts';
 export { BACKED_UP_AT } from './objects/storage/volume-claims.ts';
 export { isAuxiliaryClaim } from './objects/storage/volume-moves.ts';
 export { CLAIM_ZONES } from './objects/federation/claim-zones.ts';
-export { undeletedVolumeName } from './objects/storage/volume-trash.ts';
+export { UNDELETED_CLAIM, undeletedVolumeName } from './objects/storage/volume-trash.ts';
 export { USEFUL_LIMIT_MS } from './objects/federation/writer-status.ts';
 export { moduleRemedyHere } from './node/storage/kernel-modules.ts';
 /** @public Released packages export these. */

@@ -1,6 +1,7 @@
 // Decides which copy `skein volumes undelete` takes, when it can choose, and which claim it creates. Pure.
 
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
+import { CLAIM_ZONES } from '../../actors/index.ts';
 import { refused } from '../shell/failure.ts';
 import { claimOfCopy, copyText, copyWithId, isCopyOf } from './deleted-volumes.ts';
 import type { Copy, Trash } from './deleted-volumes.ts';
@@ -98,3 +99,12 @@ export function undeletedClaim(
     },
   };
 }
+
+/** Whether `undelete` has created the claim for this volume. Somebody else may have created a claim of its name. */
+export const isWaitingFor = (
+  { metadata, spec }: PersistentVolumeClaim,
+  { volume, zones }: { readonly volume: string; readonly zones: readonly string[] },
+): boolean =>
+  spec?.volumeName === undefined
+    ? metadata?.annotations?.[CLAIM_ZONES] === zones.join()
+    : spec.volumeName === volume;

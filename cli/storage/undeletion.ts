@@ -6,6 +6,7 @@
 
 import {
   CLAIM_ZONES,
+  UNDELETED_CLAIM,
   undeletedVolumeName,
   type VolumeUndeletion,
   type Stored,
@@ -28,7 +29,13 @@ import {
   type TrashContext,
 } from './deleted-volumes.ts';
 import type { Copy, Trash, ZoneClient } from './deleted-volumes.ts';
-import { begunCopy, chooseCopy, undeletedClaim, whyUnsettled } from './undeletion-plan.ts';
+import {
+  begunCopy,
+  chooseCopy,
+  isWaitingFor,
+  undeletedClaim,
+  whyUnsettled,
+} from './undeletion-plan.ts';
 import type { UndeleteOptions } from './undeletion-plan.ts';
 import { printSpread, spreadNamespace } from '../zones/spreading.ts';
 import type { Collection } from '../client/api/collection.ts';
@@ -156,7 +163,11 @@ async function earlierCopy(
       (await findInZone(client.api.persistentVolumeClaims(namespace), name)) ?? {};
     if (status?.phase !== 'Bound' || spec?.volumeName?.startsWith(prefix) !== true) continue;
     const found = spec.volumeName.slice(prefix.length);
-    if (found === (id ?? found)) return found;
+    if (found === id) return found;
+    if (id !== undefined) continue;
+    const volume = await findInZone(client.api.persistentVolumes, spec.volumeName);
+    const origin = volume?.metadata.annotations?.[UNDELETED_CLAIM];
+    if (origin === undefined || origin === `${namespace}/${claim}`) return found;
   }
   return undefined;
 }
@@ -346,7 +357,9 @@ export async function undeleteVolume(
     const why = await whyUnbound(trash.zones, holder, volume, options);
     if (why === undefined || !(await isDeletedAgain(context, volume))) return why;
     // Without its volume, the claim would get an empty one.
-    await claims.deleteIfPresent(name);
+    const found = await claims.find(name);
+    if (found !== undefined && isWaitingFor(found, status))
+      await claims.deleteIfPresent(name, { body: { preconditions: { uid: found.metadata.uid } } });
     throw refused(
       `The volume for claim ${namespace}/${name} was deleted meanwhile, and its data is in the trash again. Repeat this command to continue.`,
     );

@@ -106,6 +106,8 @@ export const VOLUME_UNDELETIONS = 'volumeundeletions';
 
 /** The annotation of a PersistentVolume that gets its data from the trash of a node: `NODE/ID`. */
 export const UNDELETED_FROM = 'skein.dev/undeleted-from';
+/** On the same volume: `NAMESPACE/NAME` of the claim that its data had. */
+export const UNDELETED_CLAIM = 'skein.dev/undeleted-claim';
 
 export function undeletedFrom({
   metadata,

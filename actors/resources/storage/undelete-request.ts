@@ -17,6 +17,7 @@ import {
 } from '../../objects/storage/replicated-volumes.ts';
 import { LOCAL_CLASS, localVolume, storageBytes } from '../../objects/storage/volume-claims.ts';
 import {
+  UNDELETED_CLAIM,
   UNDELETED_FROM,
   undeletedVolumeName,
   type TrashEntry,
@@ -143,9 +144,11 @@ export function planUndeletion(
   const volume = volumeFor(view, request);
   // The charter keeps listing a volume that has disappeared without being released.
   const listed = replicatedClaim(primaryOf(records, namespace), claim)?.id;
+  const { origin } = entry;
   const annotations = {
     ...volume.metadata?.annotations,
     [UNDELETED_FROM]: `${node}/${entry.id}`,
+    ...(origin !== undefined && { [UNDELETED_CLAIM]: `${origin.namespace}/${origin.claim}` }),
     ...(listed !== undefined && { [REPLACES_VOLUME]: listed }),
   };
   return ok({ ...volume, metadata: { ...volume.metadata, annotations } });

@@ -2,7 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { newestFirst, type Copy } from '../../../cli/storage/deleted-volumes.ts';
-import { chooseCopy, undeletedClaim, whyUnsettled } from '../../../cli/storage/undeletion-plan.ts';
+import {
+  chooseCopy,
+  isWaitingFor,
+  undeletedClaim,
+  whyUnsettled,
+} from '../../../cli/storage/undeletion-plan.ts';
 import type { UndeleteOptions } from '../../../cli/storage/undeletion-plan.ts';
 
 const at = (minute: number): string => new Date(minute * 60_000).toISOString();
@@ -112,5 +117,21 @@ describe('an undeletion', () => {
     const labelsAs = (name: string) =>
       undeletedClaim([copy('primary'), standby], standby, { ...OPTIONS, name }).metadata?.labels;
     assert.deepEqual([labelsAs('data'), labelsAs('other')], [{ app: 'db' }, {}]);
+  });
+});
+
+describe('the claim that `undelete` may take back', () => {
+  it('is tied to the undeleted volume, or to its zones while it is unbound', () => {
+    const metadata = { annotations: { 'skein.dev/zones': 'aws' } };
+    const claims = [
+      { spec: { volumeName: 'v' } },
+      { metadata },
+      { metadata, spec: { volumeName: 'other' } },
+      {},
+    ];
+    assert.deepEqual(
+      claims.map((claim) => isWaitingFor(claim, { volume: 'v', zones: ['aws'] })),
+      [true, true, false, false],
+    );
   });
 });

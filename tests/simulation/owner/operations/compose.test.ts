@@ -113,6 +113,35 @@ describe('a Compose project on simulated machines', () => {
       await database.expectWriting();
     }));
 
+  it('does not call a claim undeleted that has the data of another', () =>
+    runOnSite({ aws: 1 }, async ({ skein, skeinFails, database }) => {
+      await skein('deploy');
+      await database.expectWriting();
+      await skein('compose down -v');
+      await skein('volumes undelete data --as old');
+      for (const words of ['data --as old', 'old'])
+        assert.match(await skeinFails(`volumes undelete ${words}`), /Claim shop\/old exists/);
+      await skein('delete pvc old');
+      await skein('volumes undelete old');
+      assert.match(await skein('volumes undelete old'), /It was undeleted from copy/);
+    }));
+
+  it('is not called well by `why` while its pods wait for a machine', () =>
+    runOnSite({ aws: 1 }, async ({ skein, database, world }) => {
+      await skein('deploy');
+      await skein('cordon aws-p01');
+      await skein('delete pods --all');
+      for (const scope of ['', ' -n shop']) {
+        const output = await skein(`why${scope}`);
+        assert.match(output, /Not everything is ready[^]*Deployment shop\/web/);
+        assert.doesNotMatch(output, /No problem/);
+      }
+      await skein('uncordon aws-p01');
+      await database.expectWriting();
+      await world.sleep(5);
+      assert.match(await skein('why -n shop'), /No problem found in namespace shop/);
+    }));
+
   it('grows a volume that has come back from the trash in a spread namespace', () =>
     runOnSite({ aws: 1, office: 1 }, async ({ skein, write, database }) => {
       await skein('deploy');
