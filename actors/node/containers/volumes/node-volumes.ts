@@ -163,9 +163,13 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
     one.timer?.cancel();
     one.timer = clock.setTimer(RETRY_MS, () => void releaseEnded(one));
   };
-  const meetAgain = async (pod: Stored<'Pod'>): Promise<void> => {
-    const uid = pod.metadata.uid;
+  const storedPod = (uid: string): Stored<'Pod'> | undefined =>
+    objects.podsOnNode(nodeName).find(({ metadata }) => metadata.uid === uid);
+  const meetAgain = async (seen: Stored<'Pod'>): Promise<void> => {
+    const uid = seen.metadata.uid;
     if (!(await left).has(uid) || held.has(uid)) return;
+    // The pod may have changed while the disk was read.
+    const pod = storedPod(uid) ?? seen;
     const one = hold(pod);
     if (hasEnded(pod)) await releaseEnded(one);
     else refreshSoon(one);
@@ -279,7 +283,9 @@ export function createNodeVolumes(options: NodeVolumesOptions): NodeVolumes {
       ),
     findPath: async (podUid, name) => {
       const one = held.get(podUid);
-      const volume = one && (one.volumes.get(name) ?? (await findMounted(work, one.pod, name)));
+      // After a restart of the peer, a pod is held only if it has files of its own.
+      const pod = one?.pod ?? storedPod(podUid);
+      const volume = one?.volumes.get(name) ?? (pod && (await findMounted(work, pod, name)));
       return volume?.isDevice === true ? undefined : volume?.path;
     },
     close: async () => {

@@ -29,5 +29,7 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
     '1 project: add office 1 kill=7; again',
   'a repeated `machines remove` waits for the peer that has just left':
     '1 project: add aws 1; wait 20; remove db kill=5; again',
+  'a volume move goes on after its source peer has crashed':
+    '1 project: add aws 1; wait 20; move-volume last kill=1; wait 1; crash db 3; again',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
 };

@@ -362,6 +362,34 @@ describe('the volumes of a node', () => {
     assert.deepEqual(volumes.claimsInUse(), before);
   });
 
+  for (const [files, others] of [
+    ['has no files', []],
+    ['has files', [{ name: 'scratch', emptyDir: {} }]],
+  ] as const)
+    it(`finds the claim of a pod that ${files}, and is reported as running while its peer restarts`, async () => {
+      const [metadata, claimRef] = [{ name: 'data' }, { namespace: 'default', name: 'data' }];
+      const status = { phase: 'Bound' };
+      await objects.put('PersistentVolumeClaim', {
+        metadata,
+        spec: { volumeName: 'data' },
+        status,
+      });
+      const spec = { hostPath: { path: harness.outside }, claimRef };
+      await objects.put('PersistentVolume', { metadata, spec });
+      const pod = await bind([
+        { name: 'data', persistentVolumeClaim: { claimName: 'data' } },
+        ...others,
+      ]);
+      valueOf(await volumes.prepare(pod));
+      await volumes.close();
+      const disk = harness.reopen();
+      const reported = objects.put('Pod', { ...pod, status: { phase: 'Running' } });
+      volumes = open({ ...disk, pods: () => reported.then(disk.pods) });
+      await reported;
+      await volumes.isClaimUsed('default', 'data');
+      assert.equal(await volumes.findPath(pod.metadata.uid, 'data'), harness.outside);
+    });
+
   it('keeps republishing a volume whose driver requires it after the peer has restarted', async () => {
     const server = createServer({ isRenewed: true });
     await volumes.close();
