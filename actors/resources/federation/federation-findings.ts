@@ -75,12 +75,17 @@ function heldObjectFindings(
 ): readonly FederationProblem[] {
   const { among = [], home } = spreadOf(records, namespace) ?? {};
   return among.flatMap((zone) => {
-    const { lacking, isRollback } = conflictOf(records, zone, namespace) ?? {};
+    const { conflicts, lacking, isRollback } = conflictOf(records, zone, namespace) ?? {};
+    const fault = { check: 'zones', severity: 'fault', about: namespace } as const;
+    if (conflicts !== undefined)
+      return {
+        ...fault,
+        sentence: `in namespace ${namespace}, ${zone} mirrors nothing, because it has its own ${listed(conflicts)}`,
+        remedy: `\`skein spread ${namespace} --adopt\` replaces them with those of ${home}`,
+      };
     if (lacking === undefined || isRollback === true) return [];
     return {
-      check: 'zones',
-      severity: 'fault',
-      about: namespace,
+      ...fault,
       sentence: `in namespace ${namespace}, ${zone} still has ${listed(lacking)}, which the home zone ${home} lacks without a record of a deletion`,
       remedy: `create them again, or delete them with \`skein zones accept ${namespace}\` in ${zone}`,
     };

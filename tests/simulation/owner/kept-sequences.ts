@@ -240,4 +240,10 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     sequence: '300345 files goal: start-over &; wait 1.8; off aws 120; wait 60',
     found: 'a zone mirrors the content of a deleted namespace again, and takes it over',
   },
+  {
+    sequence:
+      '310370 files: apply extra @paris; wait 10; spread aws,office @paris; wait 1; start-over @aws &; wait 0.3; isolate writer 120; wait 3; move office @paris; wait 1; start-over undelete @aws &; wait 0.3; spread office,paris; wait stop; skein get pods,pvc &; wait 1; spread aws,office,paris &; wait 10; start-over undelete; wait stop',
+    found:
+      'a former home zone keeps a Placement when it leaves, and then cannot join the spread again',
+  },
 ];

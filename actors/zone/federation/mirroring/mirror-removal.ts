@@ -6,6 +6,7 @@
 import type { PersistentVolumeClaim } from 'kubernetes-types/core/v1.d.ts';
 import { prefixEnd, type StoreView } from '../../../../consensus/index.ts';
 import type { KindId, KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
+import { ADMINISTRATORS_BINDING } from '../../../objects/federation/zone-administrators.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey, storeKey as keyInStore } from '../../../objects/store/object-keys.ts';
@@ -93,7 +94,7 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
       ownsNamespace(view, records, namespaceOf(key)) ||
       self === undefined ||
       !Object.hasOwn(zones, self);
-    const wasHere = origin.uid !== undefined;
+    const wasHere = origin.uid !== undefined && !isPartOfSpread(key);
     const hasData =
       key.kind === 'Namespace'
         ? view.list('PersistentVolumeClaim', key.name).some(isBound)
@@ -102,6 +103,10 @@ export function planRemoval(view: ObjectView, records: StoreView): MirrorRemoval
   }
   return { ending, kept: retained, orphaned, corrected, taken };
 }
+
+/** What `skein spread` creates has no use in a zone that has left, and would conflict with a later spread. */
+const isPartOfSpread = ({ kind, name }: ObjectKey): boolean =>
+  kind === 'Placement' || (kind === 'RoleBinding' && name === ADMINISTRATORS_BINDING);
 
 /** Whether this zone still mirrors the object's kind. It may have opted out. */
 const isWanted = (records: StoreView, self: string, { kind, namespace }: ObjectKey): boolean =>

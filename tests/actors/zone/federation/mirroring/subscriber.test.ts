@@ -12,6 +12,8 @@ import {
   deletionsIn,
 } from '../../../../../actors/objects/federation/deletion-records.ts';
 import { originOf } from '../../../../../actors/objects/federation/mirror-origins.ts';
+import { federationFindings } from '../../../../../actors/resources/federation/federation-findings.ts';
+import { viewOf } from '../../../objects/view-of.ts';
 import { createTiedClusters, SHOP, type TiedClusters } from './federated-clusters.ts';
 
 const template = {
@@ -199,6 +201,12 @@ describe('a spread namespace', () => {
     await zones.until('the home is told', () => finding('office')?.conflicts !== undefined);
     assert.deepEqual(finding('office')?.conflicts, { names: ['ConfigMap settings'], count: 1 });
     assert.equal(office.get('ConfigMap', 'other'), undefined);
+    const sentences = federationFindings(viewOf([]), paris.zone.memory.view, [], 0, 0).map(
+      ({ sentence }) => sentence,
+    );
+    assert.deepEqual(sentences, [
+      `in namespace ${SHOP}, office mirrors nothing, because it has its own ConfigMap settings`,
+    ]);
     await paris.change('Placement', PLACEMENT_NAME, {
       metadata: { annotations: { [ADOPT]: 'office' } },
     });
