@@ -19,9 +19,20 @@ async function keepsQuorum({ world, hasQuorum }: ProjectOwner, zone: string): Pr
   return true;
 }
 
+/** A `zones remove` that was killed may have taken effect. The owner sees that in the list of zones. */
+async function noteRemovedZones(owner: ProjectOwner): Promise<void> {
+  for (const { line } of owner.unfinished) {
+    const [, zone, flags = ''] = /^zones remove (\S+)(.*)/.exec(line) ?? [];
+    if (zone === undefined) continue;
+    const { isDone, output } = await owner.skein(`zones${flags}`);
+    if (isDone && !new RegExp(`^${zone} `, 'm').test(output)) owner.removedZones.add(zone);
+  }
+}
+
 export async function checkReach(owner: ProjectOwner): Promise<void> {
   const { world, skein, home, hasQuorum } = owner;
   if (!existsSync(usualLoginFile(home))) return;
+  await noteRemovedZones(owner);
   for (const zone of installedZones(owner)) {
     // A zone gives the laptop its rights in the last step of `machines add`.
     if ([...owner.unfinished].some(({ line }) => line.includes(`add ${zone}-p01`))) continue;
