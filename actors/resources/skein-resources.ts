@@ -38,13 +38,15 @@ export function skeinResources(
   deps: ResourceDependencies,
   ports: SkeinResourceDependencies,
 ): ExtraResources {
+  let reportLeft = (): void => undefined;
+  const left = new Promise<true>((resolve) => (reportLeft = () => resolve(true)));
   return [
     peers(deps, ports),
-    peerStatuses(deps, ports),
+    peerStatuses(deps, ports, left),
     joinTokens(ports),
     bearerTokens(ports, ports.records),
     authorityRotations(ports),
-    leaves(ports),
+    leaves(ports, reportLeft),
   ];
 }
 
@@ -195,9 +197,22 @@ function peerStatusObject(
   };
 }
 
-export type PeerStatus = BuiltBy<typeof peerStatusObject>;
+export type PeerStatus = BuiltBy<typeof peerStatusObject> & {
+  readonly status: { readonly hasLeft?: boolean };
+};
 
-function peerStatuses(deps: ResourceDependencies, ports: SkeinResourceDependencies): ExtraResource {
+const LEAVE_WAIT_MS = 30_000;
+
+function peerStatuses(
+  deps: ResourceDependencies,
+  ports: SkeinResourceDependencies,
+  left: Promise<true>,
+): ExtraResource {
+  const leavesSoon = (): Promise<boolean> =>
+    new Promise((resolve) => {
+      const timer = ports.clock.setTimer(LEAVE_WAIT_MS, () => resolve(false));
+      void left.then(resolve).then(() => timer.cancel());
+    });
   return {
     plural: 'peerstatuses',
     singular: 'peerstatus',
@@ -205,22 +220,25 @@ function peerStatuses(deps: ResourceDependencies, ports: SkeinResourceDependenci
     isOfPeer: true,
     description:
       'The Raft status and the Service listeners of the peer that receives the request. The only ' +
-      'name is `self`.',
+      'name is `self`. With `until=left`, the response waits up to 30 s for the peer to leave, and has ' +
+      '`status.hasLeft`.',
     verbs: ['get'],
-    handler: ({ name }) => {
+    handler: async ({ name, query }) => {
       if (name !== 'self')
         return refuse(
           'not-found',
           'a peer serves only its own status, named "self": ask the other peer',
         );
-      return reply(peerStatusObject(deps, ports));
+      const object = peerStatusObject(deps, ports);
+      if (query.get('until') !== 'left') return reply(object);
+      return reply({ ...object, status: { ...object.status, hasLeft: await leavesSoon() } });
     },
   };
 }
 
 const NODE_USER = 'system:node:';
 
-function leaves(ports: SkeinResourceDependencies): ExtraResource {
+function leaves(ports: SkeinResourceDependencies, reportLeft: () => void): ExtraResource {
   /** Requests share one departure, also after it has succeeded. */
   let leaving: Promise<Result<void>> | undefined;
   return {
@@ -251,6 +269,7 @@ function leaves(ports: SkeinResourceDependencies): ExtraResource {
         leaving = undefined;
         return left;
       }
+      reportLeft();
       return reply({
         kind: 'Leave',
         apiVersion,

@@ -1,6 +1,6 @@
 // Makes the responding peer leave its cluster, unless data would stay behind.
 
-import { createClient } from '../client/client.ts';
+import { createClient, type Client } from '../client/client.ts';
 import type { OperationContext } from '../client/session.ts';
 import { runMaintenance } from './maintenance/following.ts';
 
@@ -13,6 +13,18 @@ export interface LeaveOptions {
   readonly movesVolumes: boolean;
   /** Leaves even if claims or images have their only data on the peer. */
   readonly leavesData: boolean;
+}
+
+/**
+ * The peer may be the only one that this computer can ask, and it exits before the zone records its departure. So a
+ * request stays open until it has left. Resolves with false if the peer cannot tell, as up to 0.4.0.
+ */
+async function hasLeft({ api }: Client): Promise<boolean> {
+  const options = { query: { until: 'left' }, timeoutMs: LEAVE_TIMEOUT_MS, isQuiet: true };
+  for (;;) {
+    const found = await api.peerStatuses.get('self', options).catch(() => undefined);
+    if (found?.status.hasLeft !== false) return found?.status.hasLeft === true;
+  }
 }
 
 /** Resolves with the name of the peer that has left. */
@@ -34,7 +46,6 @@ export async function leaveCluster(
     await own.api.leaves.create(request, { timeoutMs: LEAVE_TIMEOUT_MS });
   };
   const first = witnesses?.includes(name) === true ? 'it gives up its vote' : 'its pods are moved';
-  let isAsked = false;
   await runMaintenance(context, {
     spec: {
       type: 'leave',
@@ -46,18 +57,11 @@ export async function leaveCluster(
       ...options,
     },
     lines: (_spec, { phase, hasCordoned }) =>
-      hasCordoned === true || phase === 'leaving'
+      hasCordoned === true || phase === 'leaving' || phase === 'done'
         ? [{ isResult: false, text: `${name} is leaving: ${first}, then it exits…` }]
         : [],
     requestLeave,
-    confirmLeave: async () => {
-      if (isAsked) return false;
-      isAsked = true;
-      return requestLeave().then(
-        () => true,
-        () => false,
-      );
-    },
+    lastHasLeft: hasLeft(own),
   }).finally(own.close);
   return name;
 }

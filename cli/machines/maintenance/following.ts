@@ -35,6 +35,8 @@ export interface MaintenanceOptions {
   readonly requestLeave?: RequestLeave;
   /** Called while the zone lets the machine leave. Resolves with whether it has, which a peer that is gone cannot say. */
   readonly confirmLeave?: (machine: string) => Promise<boolean>;
+  /** Resolves with true when the last machine itself reports that it has left. */
+  readonly lastHasLeft?: Promise<boolean>;
   /** Gets the last known state, however the maintenance ends. */
   readonly onEnd?: (spec: MaintenanceSpec, status: MaintenanceStatus) => Promise<void> | void;
 }
@@ -44,6 +46,8 @@ interface Run {
   /** That of a maintenance which was already under way may name more machines. */
   readonly spec: MaintenanceSpec;
   readonly isLocal: boolean;
+  /** The status when this command began to follow it. */
+  readonly first: MaintenanceStatus;
   readonly read: () => Promise<MaintenanceStatus>;
   /** Undefined for another user's maintenance, which this command only follows. */
   readonly cancel: (() => Promise<unknown>) | undefined;
@@ -62,6 +66,7 @@ function localRun(client: Client, { spec, requestLeave }: MaintenanceOptions): R
   return {
     spec: maintenance.spec,
     isLocal: true,
+    first: maintenanceStatus(maintenance),
     read: async () => {
       const { phase } = progress.maintenance;
       // Each phase is returned once, so that its lines are printed.
@@ -89,6 +94,7 @@ function zoneRun(
   return {
     spec,
     isLocal: false,
+    first: status,
     read: async () => (await api.maintenances.get(name, OWN_ZONE)).status,
     cancel: status.isOwn ? () => api.maintenances.delete(name, OWN_ZONE) : undefined,
   };
@@ -174,14 +180,22 @@ export async function runMaintenance(
   let last: MaintenanceStatus | undefined;
   let respondedMs = clock.monotonicMs();
 
+  const done = (): MaintenanceStatus => ({
+    ...(last ?? run.first),
+    phase: 'done',
+    finished: spec.machines.length,
+  });
+  const left = new Promise<void>((resolve) => {
+    void options.lastHasLeft?.then((hasLeft) => hasLeft && !run.isLocal && resolve());
+  });
   const read = async (): Promise<MaintenanceStatus | undefined> => {
     const isLastLeaving =
       !run.isLocal && last?.phase === 'leaving' && last.finished === spec.machines.length - 1;
     if (isLastLeaving && (await options.confirmLeave?.(spec.machines.at(-1)!)) === true)
-      last = { ...last!, phase: 'done', finished: spec.machines.length };
+      last = done();
     else {
       try {
-        last = await run.read();
+        last = await Promise.race([left.then(done), run.read()]);
         respondedMs = clock.monotonicMs();
       } catch (error) {
         const isPassing = isOutage(error) || (asFailure(error).status?.code ?? 0) >= 500;
