@@ -9,7 +9,7 @@ import {
 } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
-import { followMove, startMove, oldDataText } from './volume-moves.ts';
+import { followMove, leftoverDataText, startMove, oldDataText } from './volume-moves.ts';
 import { spreadNamespace } from '../zones/spreading.ts';
 import {
   type Goal,
@@ -205,6 +205,7 @@ export async function protectNamespace(
   const before = await settledSurvival(context, goal);
   refuseUnless(before.prerequisites, goal);
   await printPlan(context, goal, before);
+  terminal.err(await leftoverDataText(context, goal.namespace));
   await adoptGoal(context, goal, before);
   // Only now can the other zones be asked what they lack.
   const spread = await survivalOf(client, goal);

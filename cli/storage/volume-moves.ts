@@ -1,6 +1,6 @@
 // Starts a volume move and follows it. The cluster does the work, so an interrupted command stops nothing.
 
-import type { MoveSpec, VolumeMoveObject } from '../../actors/index.ts';
+import { OLD_VOLUME_OF, type MoveSpec, type VolumeMoveObject } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { binaryBytesText } from '../output/amounts.ts';
 import { refused, unlessUnavailable } from '../shell/failure.ts';
@@ -157,9 +157,34 @@ export async function hasOldData(
   return found.some((claim) => claim !== undefined);
 }
 
-export function oldDataText({ metadata, status }: VolumeMoveObject): string {
-  const names = status.claims.map(({ oldClaim }) => oldClaim).join(' ');
-  return `The old data stays until you run: skein delete pvc ${names} -n ${metadata.namespace}\n`;
+const oldClaimsText = (namespace: string | undefined, names: readonly string[]): string =>
+  `The old data stays until you run: skein delete pvc ${names.join(' ')} -n ${namespace}\n`;
+
+export const oldDataText = ({ metadata, status }: VolumeMoveObject): string =>
+  oldClaimsText(
+    metadata.namespace,
+    status.claims.map(({ oldClaim }) => oldClaim),
+  );
+
+/** Names the old data that finished moves have left in the namespace, as after a command that was killed. */
+export async function leftoverDataText(
+  context: OperationContext,
+  namespace: string,
+): Promise<string> {
+  const { api } = context.client;
+  const ownZone = { isOfOwnZone: true };
+  // Until its pods run, a move may go back to the old data.
+  for (const move of (await unlessUnavailable(api.volumeMoves(namespace).list(ownZone))) ?? [])
+    if (move.status.phase === 'starting') await followMove(context, move);
+  const claims = await unlessUnavailable(api.persistentVolumeClaims(namespace).list(ownZone));
+  const names = (claims ?? [])
+    .map(({ metadata }) => metadata)
+    .filter(
+      ({ annotations, deletionTimestamp }) =>
+        annotations?.[OLD_VOLUME_OF] !== undefined && deletionTimestamp === undefined,
+    )
+    .map(({ name }) => name);
+  return names.length === 0 ? '' : oldClaimsText(namespace, names);
 }
 
 export const movedText = (move: VolumeMoveObject): string =>

@@ -33,5 +33,7 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
     '1 project: add aws 1; wait 20; move-volume last kill=1; wait 1; crash db 3; again',
   'a `zones remove` that is killed after its write leaves a login for the other zones':
     '1 project: add office 1; add paris 1; wait 45; protect zone; wait 20; retire office kill=2; look; again',
+  'a repeated `protect` names the old data of the move that a killed one has started':
+    '1 project: add aws 2; wait 20; protect machine kill=3; wait 30; again',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
 };
