@@ -72,8 +72,12 @@ async function runAttempt(
   if (!isDone) await checkReach(owner);
   const isCutShort = wasInterrupted && !isDone;
   if (!isCutShort) await judge(owner, operation, result, circumstances);
+  const isAlone = faults.isCalmSince(circumstances.startMs) && running.size === 1;
+  // Without a disturbance, the owner presses Ctrl-C only when it has run out of patience.
+  if (isCutShort && disturbance === undefined && isAlone)
+    world.fail('hang', `skein ${operation.line} does not end: ${output.trim()}`);
   // A refusal may be due to a fault or to another command. The owner then tries again later.
-  const isFinal = !isCutShort && faults.isCalmSince(circumstances.startMs) && running.size === 1;
+  const isFinal = !isCutShort && isAlone;
   if (isDone || isFinal) {
     await operation.finish?.(isDone);
     unfinished.delete(operation);
