@@ -21,6 +21,11 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
   {
     sequence: '8 files goal: off aws 120; wait end-1; isolate aws 5; isolate office 50; wait 30',
     found: 'a home zone that returns while its successor is unreachable deletes a claim',
+  },
+  {
+    sequence:
+      '38 files pg goal machines=1,3,1: spread office,paris @paris &; wait stop; evacuate writer; wait stop; open writer @paris; wait stop; move paris @paris; wait stop; failover; wait stop; spread aws; wait 0.3; move aws; wait stop; move paris; wait stop; stop files &; wait 3; spread office,paris,aws @aws &; wait 3; evacuate writer &; wait stop',
+    found: 'a former home zone that drops its mirror of a claim has the volume erased',
     plantedBug: 'replayed-deletion',
   },
   {

@@ -296,8 +296,8 @@ describe('a container engine', () => {
     await begin();
     const driver = await open();
     await runContainer(driver);
-    // The first pod asks for the name of the sandbox image.
-    assert.deepEqual(engine.asked('Status'), [{ verbose: true }]);
+    // The driver asks for the state directory, and the first pod for the name of the sandbox image.
+    assert.deepEqual(engine.asked('Status'), [{ verbose: true }, { verbose: true }]);
   });
 
   it('masks the paths that Kubernetes masks, and kills the whole container on OOM', () => {

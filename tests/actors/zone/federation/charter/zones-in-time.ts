@@ -66,7 +66,8 @@ export function createZonesInTime(seed: number, names: readonly string[]): Zones
       const put = (key: string, value: object) =>
         ({ type: 'put', key: `${key}${home}`, value: JSON.stringify(value) }) as const;
       const place = put(cursorsPrefix, { epoch: 1, revision });
-      const covered = put(syncedNamespacesPrefix, { [namespace]: [1, 1] });
+      const { term = 1 } = of(home).charter()?.namespaces[namespace] ?? {};
+      const covered = put(syncedNamespacesPrefix, { [namespace]: [term, 1] });
       of(zone).zone.memory.apply({ compare: [], success: [place, covered] });
     },
     settled: async (work) => {
