@@ -37,6 +37,13 @@ describe('the commands for access', () => {
     home = temporaryDirectory();
     peers = createSmallZone();
     await peers.start('ada', ['--zone=paris']);
+    // A duty writes the default roles after the first peer is ready.
+    const roles =
+      'clusterrolebinding/skein:user-management clusterrole/skein:user-management clusterrole/view';
+    await eventually(
+      () => withFile(join(peers.directoryOf('ada'), 'kubeconfig'), `get ${roles} -o json`),
+      ({ code, out }) => code === 0 && out.includes('"pods"'),
+    );
   });
   after(async () => {
     provider?.close();
