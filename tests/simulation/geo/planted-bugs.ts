@@ -48,7 +48,7 @@ export const plantedBugs: readonly PlantedBug[] = [
     edit: ['writer-lease-server.js', 'newestCharters(store.view).every(', '[].every('],
     episode: 'partial return',
     breaks: 'overlap',
-    seed: 1,
+    seed: 2,
   },
   {
     rule: 'confirmed',
