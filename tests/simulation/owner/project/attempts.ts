@@ -73,7 +73,7 @@ async function runAttempt(
   const isCutShort = wasInterrupted && !isDone;
   if (!isCutShort) await judge(owner, operation, result, circumstances);
   const isAlone = faults.isCalmSince(circumstances.startMs) && running.size === 1;
-  // Without a disturbance, the owner presses Ctrl-C only when it has run out of patience.
+  // Without a disturbance, the owner presses Ctrl-C only at the timeout.
   if (isCutShort && disturbance === undefined && isAlone)
     world.fail('hang', `skein ${operation.line} does not end: ${output.trim()}`);
   // A refusal may be due to a fault or to another command. The owner then tries again later.
