@@ -1,10 +1,11 @@
 // Starts a volume move and follows it. The cluster does the work, so an interrupted command stops nothing.
 
 import { OLD_VOLUME_OF, type MoveSpec, type VolumeMoveObject } from '../../actors/index.ts';
+import { groupBy } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
 import { binaryBytesText } from '../output/amounts.ts';
 import { refused, unlessUnavailable } from '../shell/failure.ts';
-import { clientForClaim } from './volume-reports.ts';
+import { clientForClaim, volumeReports } from './volume-reports.ts';
 import type { NamedClaim } from './claim-pods.ts';
 import type { OperationContext } from '../client/session.ts';
 import { type StorageContext, withOwnNotes } from './storage-context.ts';
@@ -148,7 +149,7 @@ export const pauseText = ({ status: { stoppedSeconds } }: VolumeMoveObject): str
   stoppedSeconds === undefined ? '' : `; its pods were stopped for ${stoppedSeconds} s`;
 
 /** Whether a finished move's old volumes still have their claims. */
-export async function hasOldData(
+async function hasOldData(
   client: Client,
   { metadata, status }: VolumeMoveObject,
 ): Promise<boolean> {
@@ -185,6 +186,29 @@ export async function leftoverDataText(
     )
     .map(({ name }) => name);
   return names.length === 0 ? '' : oldClaimsText(namespace, names);
+}
+
+/** Names the old data that finished moves have left on these machines, whichever command started them. */
+export async function oldDataOnMachinesText(
+  client: Client,
+  machines: readonly string[],
+): Promise<string> {
+  const byNamespace = groupBy(
+    await volumeReports(client, ''),
+    ({ metadata }) => metadata.namespace,
+  );
+  return [...byNamespace]
+    .map(([namespace, reports]) => {
+      // Until its pods run, a move may go back to the old data.
+      const isSettled = (claim: string): boolean =>
+        reports.find(({ metadata }) => metadata.name === claim)?.status.movingTo === undefined;
+      const names = reports
+        .filter(({ status }) => status.oldVolumeOf !== undefined && isSettled(status.oldVolumeOf))
+        .filter(({ status }) => status.machines.some((machine) => machines.includes(machine)))
+        .map(({ metadata }) => metadata.name);
+      return names.length === 0 ? '' : oldClaimsText(namespace, names);
+    })
+    .join('');
 }
 
 export const movedText = (move: VolumeMoveObject): string =>

@@ -48,5 +48,9 @@ describe('a volume with a writing pod', function () {
     const { code, err } = await skein('drain bob --move-volumes');
     assert.equal(code, 0, err);
     assert.equal(await writer!.check(), 'ada');
+    // The second run is what an owner sees whose first one was killed.
+    const [oldData] =
+      /The old data stays until you run: skein delete pvc data-db-0-old-\w+ -n \w+\n/.exec(err)!;
+    assert.ok((await skein('drain bob --move-volumes')).err.includes(oldData));
   });
 });

@@ -15,7 +15,7 @@ import type { Client } from '../../client/client.ts';
 import type { OperationContext } from '../../client/session.ts';
 import { cleanUp, throughOutage, waitFor } from '../../client/waiting.ts';
 import { asFailure, isOutage, isUnavailable, refused } from '../../shell/failure.ts';
-import { followMove, hasOldData, movedText, oldDataText } from '../../storage/volume-moves.ts';
+import { followMove, movedText, oldDataOnMachinesText } from '../../storage/volume-moves.ts';
 import { createLocalHost, type RequestLeave } from './local-host.ts';
 import { failureText, obstacleLines, type ProgressLine } from './maintenance-text.ts';
 
@@ -135,7 +135,6 @@ function createPrinter(
   }: MaintenanceStatus['moves'][number]): Promise<void> => {
     const move = await followMove(context, await client.api.volumeMoves(namespace).get(name));
     terminal.out(movedText(move));
-    if (run.spec.deletesOldVolumes !== true) terminal.err(oldDataText(move));
   };
   let waited = { reason: undefined as string | undefined, sinceMs: 0 };
   return async (status) => {
@@ -149,18 +148,6 @@ function createPrinter(
       if (!terminal.interrupted.aborted) await showMove(move).catch(() => undefined);
     }
   };
-}
-
-/** A removal deletes the old volumes only when their machine leaves. */
-async function printOldData(
-  { client, terminal }: OperationContext,
-  { moves }: MaintenanceStatus,
-): Promise<void> {
-  for (const { namespace, name } of moves) {
-    const move = await client.api.volumeMoves(namespace).find(name);
-    if (move?.status.phase === 'done' && (await hasOldData(client, move)))
-      terminal.err(oldDataText(move));
-  }
 }
 
 /** Resolves when all machines are finished. Throws the reason otherwise. */
@@ -234,10 +221,14 @@ export async function runMaintenance(
       terminal.err(`The ${maintenanceTitle(spec)} goes on: \`skein status\` shows it.\n`);
     if (last?.phase !== 'done') throw error;
   } finally {
-    const ended = last?.phase === 'failed' && spec.deletesOldVolumes === true ? last : undefined;
-    // The failure of the maintenance is the one to report.
-    if (ended !== undefined)
-      await cleanUp(client, () => printOldData(context, ended)).catch(() => undefined);
+    // A removal deletes the old volumes only when their machine leaves.
+    const keepsOldData = spec.deletesOldVolumes !== true || last?.phase === 'failed';
+    if (spec.movesVolumes === true && keepsOldData)
+      await cleanUp(client, () => oldDataOnMachinesText(client, spec.machines)).then(
+        terminal.err,
+        // The result of the maintenance is the one to report.
+        () => undefined,
+      );
     if (last !== undefined) await options.onEnd?.(spec, last);
   }
   if (last?.phase === 'failed') throw refused(failureText(spec, last));
