@@ -296,6 +296,7 @@ await build({
     // The watchdog of a keeper from an earlier release starts the next keeper by this file name.
     keeper,
     fence: 'dist/actors/node/containers/cri/fence/main.js',
+    'output-relay': 'dist/actors/node/containers/cri/output/main.js',
     archivist: 'dist/actors/node/logs/worker/main.js',
     'distant-files': 'dist/actors/node/containers/volumes/disk/remote-files-main.js',
   },

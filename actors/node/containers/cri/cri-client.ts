@@ -41,7 +41,7 @@ export interface EngineListening {
 }
 
 /** An engine answers simple queries within milliseconds, so a longer wait is an error. */
-const CALL_TIMEOUT_MS = 10_000;
+export const CALL_TIMEOUT_MS = 10_000;
 /** The largest message that containerd sends. */
 const MESSAGE_BYTES = 16 * 1024 * 1024;
 /** Reconnects within a second after the engine was down. The library's default back-off is up to two minutes. */

@@ -17,7 +17,7 @@ import { createBuiltInImporter } from './built-in-image.ts';
 import { freezeContainers } from './container-freezer.ts';
 import { createContainerdClient } from './containerd-client.ts';
 import { createContainerdContent } from './containerd-content.ts';
-import { createCriClient, type CriClient } from './cri-client.ts';
+import { createCriClient, CALL_TIMEOUT_MS, type CriClient } from './cri-client.ts';
 import { createCriImages } from './cri-images.ts';
 import { createEngineConfig } from './engine-config.ts';
 import { followEngine, type EngineFollower } from './engine-follower.ts';
@@ -26,7 +26,8 @@ import { createEngineStreams } from './engine-streams.ts';
 import { createEngineTable } from './engine-table.ts';
 import { createImageViews } from './image-views.ts';
 import { startLogRotation } from './log-rotation.ts';
-import { startOutputRelay } from './output-relay.ts';
+import { startOutputRelay } from './output/output-relay.ts';
+import { prepareStandbyRelay } from './output/standby-relay.ts';
 import { createPodContainers, fencedStopOf, idsOf, notHere } from './pod-containers.ts';
 import { createPodFences } from './pod-fences.ts';
 import { createPodCgroups } from './pod-groups.ts';
@@ -139,6 +140,30 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
   const statuses = (): readonly ContainerStatus[] => table.containers().map(({ status }) => status);
   let follower: EngineFollower | undefined;
   let stopRotation = (): void => undefined;
+  let handOverOutput = (): void => undefined;
+
+  /** Returns the function that starts to relay within this process. Only containerd has a state directory. */
+  const prepareOutputRelay = (stateDirectory: string | undefined): (() => () => void) => {
+    if (stateDirectory === undefined) return () => () => undefined;
+    const onError = (error: unknown): void =>
+      log.warn('a container may block in a write while the engine is down', { why: String(error) });
+    try {
+      handOverOutput = prepareStandbyRelay({
+        directory: join(directory, 'output'),
+        socket: options.socket,
+        stateDirectory,
+        responseTimeoutMs: options.responseTimeoutMs ?? CALL_TIMEOUT_MS,
+        table,
+        onError,
+      });
+    } catch (error) {
+      // A peer must start on a full disk.
+      onError(error);
+    }
+    const running = (): readonly ContainerStatus[] =>
+      statuses().filter(({ state }) => state === 'running');
+    return () => startOutputRelay(stateDirectory, running(), onError);
+  };
 
   return {
     name: 'cri',
@@ -162,11 +187,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
       }
       if (follower === undefined) restoreLogLinks(part);
       const stateDirectory = await config.stateDirectory();
-      const relayOutput = (): (() => void) =>
-        stateDirectory === undefined
-          ? () => undefined
-          : startOutputRelay(stateDirectory, statuses(), log);
-      follower ??= followEngine(client, table, relayOutput, log);
+      follower ??= followEngine(client, table, prepareOutputRelay(stateDirectory), log);
       const { logFileBytes = LOG_FILE_BYTES, logFiles = LOG_FILES } = options;
       const limits = {
         logFileBytes,
@@ -253,6 +274,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
       stopRotation();
       sandboxImage.stop();
       follower?.stop();
+      handOverOutput();
       containerd.close();
       client.close();
     },

@@ -1,6 +1,6 @@
 // Starts a small helper program that outlives the peer.
 
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn, type ChildProcess, type IOType } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
@@ -36,15 +36,31 @@ export async function launchDetached(plan: DetachedProgram): Promise<Result<void
   }
 }
 
-function start({ what, program, words, directory }: DetachedProgram): ChildProcess {
+/**
+ * Starts a shell that becomes the program when this process ends in any way, or when the returned function is called.
+ * The program is not started if its directory then has no symbolic link.
+ */
+export function launchAfterExit(plan: DetachedProgram): () => void {
+  const script = `read -r line; for file in *; do [ -L "$file" ] && exec "$@"; done`;
+  const shell = start(plan, ['sh', '-c', script, `skein-${plan.what}`], ['pipe', 'ignore']);
+  shell.on('error', () => undefined).unref();
+  return () => shell.stdin?.destroy();
+}
+
+function start(
+  { what, program, words, directory }: DetachedProgram,
+  wrapper: readonly string[] = [],
+  streams: readonly IOType[] = ['ignore', 'pipe'],
+): ChildProcess {
+  const [command, ...args] = [...wrapper, process.execPath, program, ...words];
   const errors = openSync(join(directory, `${what}.err`), 'a', 0o600);
   try {
     return spawnUnprotected(
       () =>
-        spawn(process.execPath, [program, ...words], {
+        spawn(command!, args, {
           cwd: directory,
           detached: true,
-          stdio: ['ignore', 'pipe', errors],
+          stdio: [...streams, errors],
           env: { PATH: process.env['PATH'], NODE_OPTIONS: SMALL, UV_THREADPOOL_SIZE: '1' },
         }),
       KEEPER_SCORE,

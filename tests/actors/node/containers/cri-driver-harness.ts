@@ -44,7 +44,9 @@ export async function makeCriHarness(
       log: createRingLogger(createSystemClock()),
       ...options,
     });
-    valueOf(await driver.open());
+    const opened = await driver.open();
+    if (!opened.ok) await driver.close();
+    valueOf(opened);
     return driver;
   };
   let driver = await make();

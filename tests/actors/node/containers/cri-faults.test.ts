@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { execFileSync } from 'node:child_process';
-import { existsSync, readFileSync, statfsSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, readlinkSync, statfsSync, writeFileSync } from 'node:fs';
 import { createServer, request, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -17,12 +17,16 @@ import { nameImage } from '../../../../actors/node/containers/cri/containerd-con
 import type { CriDriverOptions } from '../../../../actors/node/containers/cri/cri-container-driver.ts';
 import { readFencedPod } from '../../../../actors/node/containers/cri/fence/fence-files.ts';
 import type { PodConfig } from '../../../../actors/node/containers/driver/pod-config.ts';
-import { containedProcesses } from '../../../../actors/node/containers/cri/fence/pod-processes.ts';
+import {
+  containedProcesses,
+  textOf,
+} from '../../../../actors/node/containers/cri/fence/pod-processes.ts';
 import type {
   ContainerDriver,
   ContainerStatus,
 } from '../../../../actors/node/containers/driver/container-driver.ts';
 import type { RegistryCredentials } from '../../../../actors/objects/images/image-store.ts';
+import { listProcesses } from '../../../../runtime/index.ts';
 import { machinesOrSkip, startMachine, type Machine } from '../../../containerd/machine.ts';
 import { makeCriHarness, type CriHarness } from './cri-driver-harness.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
@@ -82,9 +86,11 @@ describe('the cri driver with a failing engine', function () {
     valueOf(await driver.stopContainer(lasting.id, 5_000));
   });
 
-  for (const [fault, begins, ends] of [
-    ['is dead', 'kill', 'start'],
-    ['hangs', 'freeze', 'thaw'],
+  for (const [fault, begins, ends, isPeerDown] of [
+    ['is dead', 'kill', 'start', false],
+    ['hangs', 'freeze', 'thaw', false],
+    ['and the peer are dead', 'kill', 'start', true],
+    ['hangs and the peer is dead', 'freeze', 'thaw', true],
   ] as const)
     it(`lets a container write more than its pipes hold while the engine ${fault}, and logs every line`, async () => {
       await harness.close();
@@ -101,14 +107,25 @@ describe('the cri driver with a failing engine', function () {
           .join('');
       await harness.until(async () => output('stdout') === 'ready\n');
       const shell = Math.min(...(await containedProcesses([id])));
+      if (isPeerDown) await driver.close();
       await machine.engine[begins]();
       try {
+        // A peer that starts now cannot take over.
+        if (isPeerDown) await assert.rejects(harness.crashPeer());
         process.kill(shell, 'SIGUSR1');
         await harness.until(async () => output('stdout').endsWith('last\n'));
       } finally {
         await machine.engine[ends]();
       }
+      const startsPeer = (): Promise<boolean> =>
+        harness.crashPeer().then(
+          () => true,
+          () => false,
+        );
+      if (isPeerDown) await harness.until(startsPeer);
+      driver = harness.driver();
       await harness.until(async () => (await driver.engine!()).ok);
+      await harness.until(async () => (await relayProcesses(harness.directory)).length === 0);
       process.kill(shell, 'SIGUSR2');
       await harness.until(async () => output('stdout').endsWith('back\n'));
       const numbers = Array.from({ length: count }, (_, index) => `${index + 1}\n`).join('');
@@ -422,6 +439,13 @@ const startLockedRegistry = (image: string, login: RegistryCredentials): Promise
     reply.writeHead(401, { 'www-authenticate': 'Basic realm="images"' }).end();
   });
 };
+
+const relayProcesses = (directory: string): Promise<readonly number[]> =>
+  listProcesses((pid) => {
+    const [, program = ''] = textOf(`/proc/${pid}/cmdline`).split('\0');
+    const isRelay = program.endsWith('output-relay.js');
+    return isRelay && readlinkSync(`/proc/${pid}/cwd`).startsWith(directory) ? pid : undefined;
+  });
 
 const fencePid = (directory: string): number =>
   (JSON.parse(readFileSync(join(directory, 'deadlines', 'claim'), 'utf8')) as { pid: number }).pid;

@@ -5,16 +5,19 @@ import { constants } from 'node:fs';
 import { open, readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { Logger } from '../../../../runtime/index.ts';
-import type { CriStream } from '../../../objects/logs/cri-log.ts';
-import type { ContainerStatus } from '../driver/container-driver.ts';
-import { openLogFile } from '../keeper/log-file.ts';
+import type { CriStream } from '../../../../objects/logs/cri-log.ts';
+import { openLogFile } from '../../keeper/log-file.ts';
 
 const PIPE_BYTES = 65_536;
 const EMPTY_PIPE_PAUSE_MS = 20;
 const STREAMS: readonly CriStream[] = ['stdout', 'stderr'];
 /** `log-rotation.ts` goes on rotating the logs. */
 const UNLIMITED = { logFileBytes: Infinity, logFiles: 1 } as const;
+
+export interface RelayedContainer {
+  readonly id: string;
+  readonly logPath: string;
+}
 
 /** A line that is incomplete is written too, because containerd may read its rest. */
 function appendToLog(logPath: string, stream: CriStream, chunk: Buffer): void {
@@ -46,12 +49,16 @@ async function relayPipe(
   }
 }
 
+/** Exists from the container's creation until containerd has seen its exit. */
+export const pipeDirectory = (stateDirectory: string, id: string): string =>
+  join(stateDirectory, 'containers', id, 'io');
+
 async function relayContainer(
   stateDirectory: string,
-  { id, logPath }: ContainerStatus,
+  { id, logPath }: RelayedContainer,
   stopped: AbortSignal,
 ): Promise<void> {
-  const directory = join(stateDirectory, 'containers', id, 'io');
+  const directory = pipeDirectory(stateDirectory, id);
   const paths = await readdir(directory, { recursive: true });
   await Promise.all(
     STREAMS.flatMap((stream) =>
@@ -67,17 +74,11 @@ async function relayContainer(
 /** `stateDirectory` is that of containerd's CRI plugin. Returns a function that stops the copying. */
 export function startOutputRelay(
   stateDirectory: string,
-  statuses: readonly ContainerStatus[],
-  log: Logger,
+  containers: readonly RelayedContainer[],
+  onError: (error: Error) => void,
 ): () => void {
   const stop = new AbortController();
-  for (const status of statuses.filter(({ state }) => state === 'running'))
-    relayContainer(stateDirectory, status, stop.signal).catch((error: unknown) =>
-      log.warn('cannot read the output of a container, so it may block until the engine is back', {
-        container: status.name,
-        pod: status.podUid,
-        why: String(error),
-      }),
-    );
+  for (const container of containers)
+    relayContainer(stateDirectory, container, stop.signal).catch(onError);
   return () => stop.abort();
 }
