@@ -3,13 +3,16 @@
 export { logUncaughtErrors } from './node/containers/keeper/stray-errors.ts';
 export {
   checkBackup,
-  homeNamespacesIn,
+  federationIn,
   checkVolume,
   objectsIn,
   openVolume,
   readBackupLabel,
   sealVolume,
+  type BackupFile,
 } from './peer/host/restore/backup-on-disk.ts';
+/** @public Programs beside a built checkout of 0.4.0 can import it. */
+export { homeNamespacesIn } from './peer/host/restore/backup-on-disk.ts';
 export { protectPeer } from './objects/containers/processes/peer-protection.ts';
 export { hostPeer } from './peer/host/host.ts';
 export { describeAddresses } from './peer/host/addresses/address-summary.ts';
@@ -42,7 +45,41 @@ export type {
   ListenAddress,
 } from './peer/host/host-options.ts';
 export type { ImageHandoverStatus } from './resources/images/handover-resource.ts';
-export { TORN_PREFIX } from './zone/backup/backup-file.ts';
+export {
+  BLOB_PREFIX,
+  blobFileName,
+  claimFileName,
+  DONE_MARKER,
+  DUMP_PREFIX,
+  markerPrefixOf,
+  SCHEDULE_PREFIX,
+  TORN_PREFIX,
+  volumeFolder,
+} from './zone/backup/backup-file.ts';
+export type { FileSource } from './zone/backup/backup-file.ts';
+export { isBackedUp, type BackedUpImage } from './zone/backup/backup-contents.ts';
+export type { BucketAccess } from './zone/backup/backup-destination.ts';
+export { TORN_REMEDY } from './zone/backup/backup-gaps.ts';
+export { isCopy, parentsIn } from './zone/backup/backup-retention.ts';
+export {
+  clusterOf,
+  FREEZE_SECONDS,
+  PAUSE_LIMIT_SECONDS,
+  timeOf,
+} from './zone/backup/backup-schedule.ts';
+export { openBackupDestination } from './zone/backup/destinations/open-destination.ts';
+export {
+  VERIFICATION,
+  verificationOf,
+  type BackupVerification,
+} from './objects/storage/backup-verification.ts';
+export {
+  peekHeader,
+  summaryText,
+  withSummary,
+  type ChangesSummary,
+} from './objects/storage/change-stream.ts';
+export { hookAnnotation } from './kinds/pod/backup-hooks.ts';
 export { withTornCheck } from './objects/storage/torn-copy.ts';
 export { lockFor, newPassphrase } from './zone/backup/backup-cipher.ts';
 export {
@@ -58,7 +95,7 @@ export type { KindName, ObjectTypes, Stored } from './kinds/kinds.ts';
 /** @public Programs beside a built checkout of 0.4.0 can import `localClaims`. */
 export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';
 export { startWatchdog } from './peer/host/watchdog/watchdog.ts';
-export { namespaceOfImage } from './kinds/values/namespace-image.ts';
+export { imagePrefixOf, namespaceOfImage } from './kinds/values/namespace-image.ts';
 export { PLACEMENT_FIELDS, type PlacementSpec } from './kinds/skein/placement-fields.ts';
 export { closestTo } from './values/spelling.ts';
 export { parseImageReference } from './kinds/values/image-reference.ts';
@@ -181,3 +218,4 @@ export {
   LIFETIME_ANNOTATION,
   TEMPORARY_LABEL,
 } from './kinds/meta/temporary-objects.ts';
+export { podSpecOf } from './objects/federation/spread-images.ts';

@@ -17,8 +17,8 @@ import { alertsRulesCommand } from './health/commands/alerts-rules.ts';
 import { alertsTestCommand, alertsToCommand } from './health/commands/alerts-to.ts';
 import { applyCommand } from './objects/commands/apply.ts';
 import { authorityRotateCommand } from './access/commands/authority-rotate.ts';
-import { backupCommand } from './storage/commands/backup.ts';
-import { backupScheduleCommand } from './storage/commands/backup-schedule.ts';
+import { backupCommand } from './backups/commands/backup.ts';
+import { backupScheduleCommand } from './backups/commands/backup-schedule.ts';
 import {
   certificateListCommand,
   certificateRevokeCommand,
@@ -70,7 +70,8 @@ import { portForwardCommand } from './workloads/commands/port-forward.ts';
 import { rebalanceCommand } from './machines/commands/rebalance.ts';
 import { recoverCommand } from './machines/commands/recover.ts';
 import { rejoinCommand } from './machines/commands/rejoin.ts';
-import { restoreCommand } from './storage/commands/restore.ts';
+import { backupVerifyCommand } from './backups/commands/backup-verify.ts';
+import { restoreCommand } from './backups/commands/restore.ts';
 import { rolloutCommands } from './workloads/commands/rollout.ts';
 import { runCommand } from './workloads/commands/run.ts';
 import { scaleCommand } from './workloads/commands/scale.ts';
@@ -177,6 +178,7 @@ export const commandGroups: CommandGroups = [
       volumesPurgeCommand,
       backupCommand,
       backupScheduleCommand,
+      backupVerifyCommand,
       restoreCommand,
     ],
   ],

@@ -27,6 +27,8 @@ export interface NodeFacts {
   readonly isCordoned?: boolean;
   /** The names of the peer's container drivers. */
   readonly drivers?: readonly string[];
+  /** The peer's pods have addresses of their own, and its kernel filters their connections. */
+  readonly enforcesPolicies?: boolean;
   readonly capacity?: Amounts;
   readonly allocatable?: Amounts;
   /** The sum of the resource requests of the peer's pods. */

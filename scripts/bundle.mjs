@@ -297,6 +297,7 @@ await build({
     keeper,
     fence: 'dist/actors/node/containers/cri/fence/main.js',
     'output-relay': 'dist/actors/node/containers/cri/output/main.js',
+    'volume-blocks': 'dist/actors/node/containers/volumes/blocks/main.js',
     archivist: 'dist/actors/node/logs/worker/main.js',
     'distant-files': 'dist/actors/node/containers/volumes/disk/remote-files-main.js',
   },

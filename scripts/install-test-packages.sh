@@ -12,7 +12,7 @@ packages=(
   # networks, names and Ingresses
   iproute2 iptables nftables conntrack wireguard-tools wireguard-go bind9-dnsutils haproxy gcc musl-tools
   # systemd, other kernels and volumes
-  systemd dbus user-mode-linux drbd-utils btrfs-progs rsync
+  systemd dbus user-mode-linux drbd-utils btrfs-progs rsync attr
   # programs to compare with, and clients
   etcd-server chromium unzip netcat-openbsd wget
   # services outside the cluster
@@ -23,7 +23,7 @@ packages=(
   mmdebstrap apt-utils pebble nginx-light postgresql-15 redis-server curl openssl
 )
 if [ "${1:-}" != system ]; then
-  packages+=(qemu-system-x86 qemu-user libc6-arm64-cross libstdc++6-arm64-cross e2fsprogs openssh-client wrk linux-perf)
+  packages+=(qemu-system-x86 qemu-user libc6-arm64-cross libstdc++6-arm64-cross e2fsprogs openssh-client wrk linux-perf restic)
 fi
 
 if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then
@@ -57,3 +57,9 @@ apt_get update || echo 'apt-get update failed; installing from the package lists
 # Podman's CNI configuration is left out: peers would take it for the machine's pod network.
 apt_get install --yes --no-install-recommends --no-upgrade --no-remove \
   -o 'DPkg::Options::=--path-exclude=/etc/cni/*' "${packages[@]}"
+
+# Debian has no S3 server. Without micromamba, the tests that need one are skipped.
+if [ "${1:-}" != system ] && ! command -v weed >/dev/null && command -v micromamba >/dev/null; then
+  micromamba create --yes --quiet --prefix /opt/skein-tests --channel conda-forge seaweedfs
+  ln -s /opt/skein-tests/bin/weed /usr/local/bin/weed
+fi

@@ -105,6 +105,7 @@ export const adapters: readonly string[] = [
   'actors/node/storage/btrfs/',
   'actors/node/storage/kernel-modules.ts',
   'actors/node/storage/moves/rsync-copier.ts',
+  'actors/node/containers/volumes/blocks/',
   // Storage drivers, reached through their sockets, and the directories that they share with a node.
   'actors/node/storage/iscsi/iscsi-records.ts',
   'actors/node/storage/iscsi/iscsi-sessions.ts',

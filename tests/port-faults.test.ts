@@ -466,6 +466,7 @@ const faults: Readonly<Record<string, Faults | string>> = {
   'actors/node/logs/exports/loki-target.ts': 'actors/node/logs/exports/loki.test.ts',
   'actors/node/logs/disk-log-archive.ts': 'actors/node/logs/log-programs.test.ts',
   'actors/node/containers/volumes/disk/': files,
+  'actors/node/containers/volumes/blocks/': 'actors/node/containers/volumes/change-streams.test.ts',
   'actors/node/containers/static/static-pod-directory.ts': files,
   'actors/node/containers/cri/': engine,
   'actors/node/containers/pod/grpc-health.ts': 'actors/node/containers/node-prober.test.ts',

@@ -29,7 +29,7 @@ const REPORTED_LIMIT = 20;
 export function enforcePolicies(
   node: string,
   ports: PeerPorts,
-  { system, store, objects }: OpenedParts,
+  { system, store, objects, mesh }: OpenedParts,
   { driver, nftables, podNetwork, runningPods }: NodeParts,
   listed: () => void,
 ): ContainerDriver {
@@ -41,6 +41,7 @@ export function enforcePolicies(
     };
     return createAnnouncingDriver(driver, started, runningPods.ended, listed);
   }
+  if (driver.capabilities.addresses === 'own') mesh.setFacts({ enforcesPolicies: true });
   const network = networkOf(store.view);
   const put = (set: string, key: string): void =>
     nftables.rules.change(familyOf(key), [{ type: 'element', in: set, key }]);

@@ -129,6 +129,7 @@ function publishedFacts(facts: NodeFacts, factsMs: number | undefined) {
     version: facts.version,
     protocol: facts.protocol,
     drivers: facts.drivers,
+    enforcesPolicies: facts.enforcesPolicies,
     price: facts.price,
     load: facts.load,
     capacity: facts.capacity,

@@ -18,6 +18,32 @@ const REPLICATION_TIMEOUT_MS = 120_000;
 const REPLICATION_RETRY_MS = 100;
 const BAD_REQUEST = 400;
 
+interface UploadedBlob extends Omit<ArchivedBlob, 'content'> {
+  /** A function yields the whole blob. */
+  readonly content: ArchivedBlob['content'] | (() => AsyncIterable<Uint8Array>);
+}
+
+type UploadedImage = Pick<ArchivedImage, 'digest'> & { readonly blobs: readonly UploadedBlob[] };
+
+async function* chunksFrom(
+  content: UploadedBlob['content'],
+  start: number,
+): AsyncGenerator<Buffer> {
+  if (typeof content === 'string')
+    return yield* createReadStream(content, { start, highWaterMark: CHUNK_BYTES });
+  if (typeof content !== 'function') return yield content.subarray(start);
+  let skippedBytes = 0;
+  let waiting = Buffer.alloc(0);
+  for await (const chunk of content()) {
+    const skipped = Math.min(chunk.length, start - skippedBytes);
+    skippedBytes += skipped;
+    waiting = Buffer.concat([waiting, chunk.subarray(skipped)]);
+    for (; waiting.length >= CHUNK_BYTES; waiting = waiting.subarray(CHUNK_BYTES))
+      yield waiting.subarray(0, CHUNK_BYTES);
+  }
+  if (waiting.length > 0) yield waiting;
+}
+
 /** Undefined from a peer of release 0.2, which knows neither this request, nor `fetch`, nor compressed chunks. */
 const requestReplicas = (
   images: ImageResource,
@@ -41,7 +67,7 @@ async function encode(bytes: Buffer, mayCompress: boolean): Promise<object> {
 /** Resumes where an earlier attempt ended. Returns whether any bytes were sent. */
 async function sendBlob(
   images: ImageResource,
-  { digest, sizeBytes, content }: ArchivedBlob,
+  { digest, sizeBytes, content }: UploadedBlob,
   isCurrentPeer: boolean,
   interrupted: AbortSignal,
 ): Promise<boolean> {
@@ -54,11 +80,7 @@ async function sendBlob(
   while (status.isFetching === true) status = await put(0, query);
   const start = status.hereBytes;
   if (start >= sizeBytes) return false;
-  const chunks: AsyncIterable<Buffer> | readonly Buffer[] =
-    typeof content === 'string'
-      ? createReadStream(content, { start, highWaterMark: CHUNK_BYTES })
-      : [content.subarray(start)];
-  for await (const bytes of chunks) {
+  for await (const bytes of chunksFrom(content, start)) {
     status = await put(status.hereBytes, await encode(bytes, isCurrentPeer));
   }
   return true;
@@ -98,7 +120,7 @@ interface Upload {
 async function uploadTo(
   client: Client,
   images: ImageResource,
-  { digest, blobs }: ArchivedImage,
+  { digest, blobs }: UploadedImage,
   name: string,
   interrupted: AbortSignal,
 ): Promise<Upload> {
@@ -118,7 +140,7 @@ async function uploadTo(
 
 export const uploadImage = (
   client: Client,
-  image: ArchivedImage,
+  image: UploadedImage,
   name: string,
   interrupted: AbortSignal,
 ): Promise<Upload> =>

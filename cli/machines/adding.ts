@@ -16,6 +16,7 @@ import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
 import { checkNames, checkVersion, isTranslated, joinCandidates, loginNameOf } from './add-plan.ts';
 import { OWN_SKEIN, removeUpload, sendRelease, type Inspected } from './inspection.ts';
 import { CONCURRENCY, inspectAll, progressPrinter } from './machine-list.ts';
+import { checkRestoration, finishRestoration, restoreOn, type Restoration } from './restoring.ts';
 import { readArchives, releaseFinder } from './releases.ts';
 import { apiSponsor, sshSponsor, type Sponsor } from './sponsor.ts';
 import { quote, type Connections } from './ssh.ts';
@@ -47,6 +48,8 @@ export interface AdditionOptions {
   readonly kubeconfig: string | undefined;
   /** Called only if this computer knows a cluster. */
   readonly openCluster: () => Promise<Session>;
+  /** Present if the new cluster is a lost one. */
+  readonly restoration?: Restoration | undefined;
   /** Gets the failure to sign in, after which the remaining steps still run. */
   readonly report: (error: unknown) => void;
 }
@@ -174,20 +177,23 @@ async function signIn(
 }
 
 export async function addMachines(terminal: Terminal, options: AdditionOptions): Promise<void> {
-  const { destinations, connections, zone, acme, archives, installFlags } = options;
+  const { destinations, connections, zone, acme, archives, installFlags, restoration } = options;
   const findRelease = releaseFinder(await readArchives(archives, terminal), terminal);
   const known = await currentCluster(terminal, options);
   if (known !== undefined && !(known instanceof CommandFailure))
     await assertAdministrator(known.client, 'add machines');
   const inspected = await inspectAll(destinations, connections, terminal).catch(
     (error: unknown) => {
-      throw known instanceof CommandFailure ? known : error;
+      throw known instanceof CommandFailure && restoration === undefined ? known : error;
     },
   );
+  const working = known instanceof CommandFailure ? undefined : known;
+  if (restoration !== undefined) await checkRestoration(restoration, inspected, working);
+  // The login of a lost cluster is replaced once that runs again.
   const current =
-    known instanceof CommandFailure
+    known instanceof CommandFailure && restoration === undefined
       ? await signInThroughMember(terminal, options, inspected, known)
-      : known;
+      : working;
   const machines = await Promise.all(
     inspected.map(async (machine) =>
       current === undefined ? machine : awaitFounder({ client: current.client, terminal }, machine),
@@ -285,6 +291,8 @@ export async function addMachines(terminal: Terminal, options: AdditionOptions):
   const prepared = await each(newcomers, prepare);
   const { federation } = target;
   const found = async (first: Inspected): Promise<void> => {
+    if (restoration !== undefined)
+      return restoreOn(first, restoration, (flags, input) => install(first, flags, input));
     if (federation === undefined)
       return install(first, zone === undefined ? [] : [`--zone=${zone}`]);
     await markFounder(first, federation.zone);
@@ -334,4 +342,9 @@ export async function addMachines(terminal: Terminal, options: AdditionOptions):
   terminal.out(
     `The zone has the machines ${names.toSorted((a, b) => a.localeCompare(b)).join(', ')}.\n`,
   );
+  if (restoration !== undefined)
+    await finishRestoration(
+      { client: (await options.openCluster()).client, terminal },
+      restoration,
+    );
 }

@@ -139,7 +139,7 @@ type MountAttempt<T> =
   | { readonly type: 'not-mounted'; readonly pod: Stored<'Pod'> };
 
 /** The pod's containers need not start: volumes are mounted before that. */
-async function untilMounted<T>(
+export async function untilMounted<T>(
   { client, terminal }: OperationContext,
   claim: HeldClaim,
   pod: Stored<'Pod'>,

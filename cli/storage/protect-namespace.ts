@@ -1,5 +1,6 @@
 // Brings a namespace to its survival goal: stores the goal, spreads the namespace, converts its claims, and waits.
 
+import { extendSchedule } from '../backups/backup-schedule.ts';
 import {
   type Gap,
   type SurvivalGoal,
@@ -213,6 +214,7 @@ export async function protectNamespace(
   const moves: VolumeMoveObject[] = [];
   try {
     await convertClaims(context, goal, spread, (move) => moves.push(move));
+    if (goal.survive === 'zone') await extendSchedule(context);
     return { goal, survival: await awaitGoal(context, goal, timeoutMs), moves };
   } catch (error) {
     // The moves that have finished have left their old volumes behind.

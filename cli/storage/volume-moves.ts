@@ -15,13 +15,14 @@ import { waitFor } from '../client/waiting.ts';
 /** Each move waits briefly, as for an unmount. That is not worth a line. */
 const BRIEF_WAIT_MS = 3_000;
 
-const hasEnded = ({ status }: VolumeMoveObject): boolean =>
+export const hasEnded = ({ status }: VolumeMoveObject): boolean =>
   status.phase === 'done' || status.phase === 'failed';
 
 export const claimsOfMove = ({ status }: VolumeMoveObject): string =>
   status.claims.map(({ name }) => name).join(', ');
 
-function isMoveOf({ status: { node, claims } }: VolumeMoveObject, spec: MoveSpec): boolean {
+function isMoveOf({ status: { node, claims, upload } }: VolumeMoveObject, spec: MoveSpec): boolean {
+  if (upload !== undefined) return false;
   const className = claims.find(({ name }) => name === spec.claims[0])?.storageClassName;
   return (spec.node ?? node) === node && (spec.storageClassName ?? className) === className;
 }
@@ -65,9 +66,11 @@ export async function startMove(
 }
 
 function progressText({
-  status: { phase, node, claims, percent = 0, message },
+  status: { phase, node, claims, percent = 0, message, upload },
 }: VolumeMoveObject): string | undefined {
   if (message !== undefined) return `waiting: ${message}`;
+  if (upload !== undefined && phase !== 'starting')
+    return phase === 'copying' ? undefined : 'stopping the pods';
   const size = binaryBytesText(claims.reduce((sum, { usedBytes = 0 }) => sum + usedBytes, 0));
   if (phase === 'copying' && percent === 100) return 'comparing the copy';
   if (phase === 'copying')

@@ -110,6 +110,8 @@ export const LEVELS = [
         'The zone records deletions in spread namespaces, and other zones delete only what it has recorded.',
       'maintenance-records':
         'A duty carries out drains, reboots and removals, and a ReplicaSet replaces a marked pod before it stops.',
+      'block-backups':
+        'Backups store volumes as changed blocks, with their images, and a move may restore a claim.',
       'late-writer-marks':
         'A pod that is older than its claim becomes a single writer when it is scheduled.',
     },

@@ -45,6 +45,7 @@ const schemas: Readonly<Record<string, z.ZodType>> = {
   taints: z.array(z.object({ key: text, value: text.optional(), effect: text })).max(TAINTS_LIMIT),
   isCordoned: z.boolean(),
   drivers: z.array(text).max(DRIVERS_LIMIT),
+  enforcesPolicies: z.boolean(),
   capacity: amounts,
   allocatable: amounts,
   allocated: z.object({

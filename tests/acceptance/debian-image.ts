@@ -29,6 +29,7 @@ export const NODE_PACKAGES = [
 const INSTALLED = ['systemd-sysv', 'dbus', 'openssh-server', 'sudo'];
 /** With their dependencies. `apt-get` on a test machine finds no other package. */
 const AVAILABLE = [
+  'attr',
   'btrfs-progs',
   'ca-certificates',
   'conntrack',

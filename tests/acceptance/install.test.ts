@@ -14,7 +14,7 @@ const PROXY_PID = 'cat /run/skein/*/ingress/haproxy.pid';
 const LIKE_DOCKER = `apt-get update
 DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends containerd containernetworking-plugins \\
   ca-certificates iproute2 iptables nftables conntrack wireguard-tools haproxy \\
-  rsync btrfs-progs drbd-utils e2fsprogs
+  rsync attr btrfs-progs drbd-utils e2fsprogs
 echo 'disabled_plugins = ["cri"]' > /etc/containerd/config.toml
 systemctl restart containerd
 iptables -P FORWARD DROP; iptables -t nat -A OUTPUT -d 198.51.100.1 -j RETURN`;

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { cpSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isCopy } from '../../actors/index.ts';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { temporaryDirectory } from './cluster.ts';
 import { startMachineZone, type MachineZone } from './machine-zone.ts';
@@ -92,26 +93,25 @@ describe('a backup with volumes on containerd', function () {
       ({ out }) => out.includes('Last: '),
     );
     const [, folder] = readdirSync(scheduled);
-    assert.deepEqual(readdirSync(join(scheduled, folder!)), ['shop.data-db-0', 'shop.data-db-1']);
+    assert.deepEqual(readdirSync(join(scheduled, folder!)).filter(isCopy), ['shop.data-db-0', 'shop.data-db-1']);
   });
 
   it('reports a torn copy everywhere, and keeps the good one', async () => {
     const writer = 'echo $$ >/data/writer; while :; do echo row >/data/busy; usleep 20000; done';
     await inPod(`head -c 8000000 /dev/urandom >/data/large; sh -c '${writer}' >/dev/null 2>&1 &`);
     const file = join(directory, 'cluster.backup');
-    const manual = await skein('backup', file, '--volumes', passphrase);
+    const manual = await skein('backup', file, '--volumes', '--max-pause=0', passphrase);
     assert.equal(manual.code, 0, manual.err);
     assert.match(manual.err, /shop\/data-db-0 is torn.*last-good\+shop\.data-db-0/);
 
     const busy = join(directory, 'busy');
     cpSync(scheduled, busy, { recursive: true });
     const [good] = readdirSync(busy);
-    await insist(() => skein('backup', 'schedule', busy, '--volumes', '--keep=1', passphrase));
+    await insist(() => skein('backup', 'schedule', busy, '--volumes', '--keep=1', '--max-pause=0', passphrase));
     const status = await eventually(
       () => skein('backup', 'schedule'),
       ({ out }) => out.includes('Last: '),
     );
-    await inPod('cd /data; kill $(cat writer)');
     assert.match(status.out, /torn copy of claim shop\/data-db-0.*\nFailed at /);
     assert.ok(status.out.includes(`${good} has the last good copy`), status.out);
     assert.match((await skein('doctor')).out, /^fault {2}the last scheduled backup has a torn/m);
@@ -120,6 +120,19 @@ describe('a backup with volumes on containerd', function () {
     const dryRun = ['restore', torn, 'pvc/data-db-1', '-n', 'shop', '--dry-run', '--overwrite'];
     writeFileSync(join(`${torn}.volumes`, 'torn+shop.data-db-1'), '');
     assert.match((await skein(...dryRun, passphrase)).err, /is torn.* has the last good copy/);
+  });
+
+  it('freezes a writer, and runs its hook', async () => {
+    const file = join(directory, 'frozen.backup');
+    const backUp = () => skein('backup', file, '--volumes', passphrase);
+    const annotate = (value: string) => insist(() => skein('annotate', '--overwrite', '-n', 'shop', 'pod/db-0', `pre.hook.backup.velero.io/command=${value}`));
+    await annotate('["sh", "-c", "echo no room >&2; exit 3"]');
+    const failed = await backUp();
+    assert.equal(failed.code, 1);
+    assert.match(failed.err, /data-db-0: the pre-backup hook of pod db-0 failed: exit code 3: no room/);
+    await annotate('["cp", "/data/rows", "/data/dump"]');
+    assert.match((await backUp()).err, /data-db-0: its pods were frozen for .*; it has the dump/);
+    assert.equal(await inPod('cd /data; kill $(cat writer); cat dump'), 'kept\n');
   });
 
   it('names the claims of a removed machine', async () => {

@@ -67,6 +67,8 @@ describe('the schedule of backups in a simulated zone', () => {
           isFit: () => store.status().voters.includes(member.name),
           open: () => place,
           readClaim: async function* () {},
+          readBlob: async function* () {},
+          newStreamId: () => '',
           snapshotsOf: () => undefined,
           take: () => {
             const createdAt = new Date(clock.wallMs()).toISOString();

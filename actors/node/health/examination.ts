@@ -1,5 +1,6 @@
 // Gathers the data for `skein doctor`: asks every member for its report, many at a time and with a timeout.
 
+import type { BackupProblem } from '../../objects/health/backup-problem.ts';
 import type { CheckResult } from '../../objects/health/finding.ts';
 import { VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
 import type { Member, Mesh, PeerId } from '../../../mesh/index.ts';
@@ -129,19 +130,6 @@ export interface FailoverShortfall {
   readonly zone: string;
   readonly other: string;
   readonly missingMillis: number;
-}
-
-/** What is wrong with scheduled backups. */
-export interface BackupProblem {
-  /** The age of the last backup, if it is too old. */
-  readonly lateHours?: number;
-  readonly failure?: { readonly by: string; readonly why: string };
-  /** The claims of which the last backup has no consistent copy. */
-  readonly gaps?: readonly {
-    readonly isFault: boolean;
-    readonly sentence: string;
-    readonly remedy: string;
-  }[];
 }
 
 /** The Raft membership, compared with the peers that are present. */

@@ -60,14 +60,19 @@ interface Templated {
   readonly jobTemplate?: { readonly spec?: Templated };
 }
 
+/** The template of a workload's pods. Undefined for other objects. */
+export function podSpecOf(workload: object): PodSpec | undefined {
+  const { spec } = workload as { readonly spec?: unknown };
+  const { jobTemplate, template = jobTemplate?.spec?.template } = (spec ?? {}) as Templated;
+  return template?.spec;
+}
+
 /** The pod templates of a namespace. The old ReplicaSets of a Deployment count, because it may be rolled back. */
 const podSpecs = (view: Pick<ObjectView, 'list'>, namespace: string): readonly PodSpec[] =>
   WORKLOAD_KINDS.flatMap((kind) =>
     view.list(kind, namespace).flatMap((workload) => {
-      const { jobTemplate, template = jobTemplate?.spec?.template } = (workload.spec ??
-        {}) as Templated;
       const isCounted = kind === 'ReplicaSet' || controllerOf(workload) === undefined;
-      return isCounted ? (template?.spec ?? []) : [];
+      return isCounted ? (podSpecOf(workload) ?? []) : [];
     }),
   );
 

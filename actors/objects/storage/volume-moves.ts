@@ -44,6 +44,17 @@ const moveSchema = z.object({
   /** What the move waits for, or why it has failed. */
   problem: z.object({ why: z.string(), sinceMs: z.number() }).optional(),
   isCancelled: z.boolean().optional(),
+  /** Present if a client fills the new volume from a backup, instead of the machines from the old volume. */
+  restore: z
+    .object({
+      /** Identifies the backup. */
+      source: z.string(),
+      usedBytes: z.number(),
+      /** When the client last said that it is still at work. */
+      renewedMs: z.number(),
+      isFilled: z.boolean().optional(),
+    })
+    .optional(),
   /** The user who has started it. */
   by: z.string().optional(),
 });

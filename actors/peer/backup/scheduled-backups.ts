@@ -1,7 +1,14 @@
 // The dependencies of the backup duty: the state of the zone, and the files of claims from any node.
 
 import { addAbortSignal } from 'node:stream';
-import { randomUuid, SkeinError, wait, type Random, type Result } from '../../../runtime/index.ts';
+import {
+  randomHex,
+  randomUuid,
+  SkeinError,
+  wait,
+  type Random,
+  type Result,
+} from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { TEMPORARY_LABEL } from '../../kinds/meta/temporary-objects.ts';
 import { isConditionTrue } from '../../kinds/meta/conditions.ts';
@@ -36,6 +43,7 @@ export interface ScheduledBackupOptions extends BackupSource {
   /** Undefined at a witness, and while the peer starts. */
   readonly work: () => NodeParts | undefined;
   readonly random: Random;
+  readonly readBlob: BackupWork['readBlob'];
 }
 
 export const scheduledBackups = (options: ScheduledBackupOptions): BackupWork => ({
@@ -44,6 +52,8 @@ export const scheduledBackups = (options: ScheduledBackupOptions): BackupWork =>
   open: openBackupDestination,
   readClaim: (reading) => readClaim(options, reading),
   snapshotsOf: snapshotReader(options.parts, options.name, () => options.work()?.geoVolumes),
+  readBlob: options.readBlob,
+  newStreamId: () => randomHex(options.random, 8),
   name: options.name,
 });
 
@@ -125,11 +135,11 @@ async function startHolder(
 async function* readFrom(
   { parts: { mesh, objects }, name, work, clock }: ScheduledBackupOptions,
   pod: Stored<'Pod'>,
-  { claim, freeze, signal }: ClaimReading,
+  { claim, freeze, maxPauseSeconds, chain, signal }: ClaimReading,
 ): AsyncGenerator<Uint8Array> {
   const { nodeName: node = '', volumes = [] } = pod.spec ?? {};
   const volume = volumes.find((one) => claimNameOf(pod, one) === claim.metadata.name)?.name ?? '';
-  const request = { podUid: pod.metadata.uid, volume, freeze };
+  const request = { podUid: pod.metadata.uid, volume, freeze, maxPauseSeconds, chain };
   const own = node === name ? work() : undefined;
   if (own !== undefined) {
     const files = await readVolume({ ...own, view: objects.view, clock }, request);

@@ -11,6 +11,7 @@ import type { HostAdmission } from './pki/joining.ts';
 import { skeinResources } from '../../resources/skein-resources.ts';
 import { version } from '../version.ts';
 import type { Prepared } from './host-preparation.ts';
+import { blobReader } from '../backup/image-blobs.ts';
 
 export const backupSource = (
   { credentials, clock }: Prepared,
@@ -52,7 +53,12 @@ export function resourcesOf(
       .find((member) => member?.status === 'alive' && member.facts.api !== undefined)?.facts.api;
   return [
     ...own,
-    backups({ ...backupSource(prepared, admission, deps), holderApi, log: prepared.options.log }),
+    backups({
+      ...backupSource(prepared, admission, deps),
+      holderApi,
+      readBlob: blobReader(deps, () => deps.work, prepared.clock),
+      log: prepared.options.log,
+    }),
     ...zoneResources(prepared, deps),
   ];
 }

@@ -17,6 +17,7 @@ import { machinePorts } from './host-adapters.ts';
 import { machineApi } from './host-api.ts';
 import { claimAddress, hasKubelet } from './host-machine.ts';
 import type { Prepared } from './host-preparation.ts';
+import { blobReader } from '../backup/image-blobs.ts';
 import { backupSource, resourcesOf } from './host-resources.ts';
 import { createMemberTransport } from './host-transport.ts';
 import type { PeerEnd } from './peer-end.ts';
@@ -100,7 +101,13 @@ export function memberPorts(
       backups: (deps) => {
         const source = { ...backupSource(prepared, admission, deps), parts: deps };
         const own = { name: credentials.current().name, random: prepared.random };
-        return scheduledBackups({ ...source, ...own, work: () => peer()?.work });
+        const work = (): Peer['work'] => peer()?.work;
+        return scheduledBackups({
+          ...source,
+          ...own,
+          work,
+          readBlob: blobReader(deps, work, source.clock),
+        });
       },
       ...machineApi(prepared),
       extras: (deps) =>

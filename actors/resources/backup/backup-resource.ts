@@ -2,6 +2,8 @@
 
 import { failed, ok, type Logger } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import { keptImages } from '../../objects/federation/spread-images.ts';
+import type { ReadBlob } from '../../zone/backup/image-backups.ts';
 import { backupLock } from '../../zone/backup/backup-key.ts';
 import { withIdleTimeout } from './idle-timeout-stream.ts';
 import { takeBackup, type BackupSource } from './backup-source.ts';
@@ -18,14 +20,29 @@ const IDLE_TIMEOUT_MS = 60_000;
 export interface BackupDependencies extends BackupSource {
   /** The API address of a peer that holds the cluster's CA keys, while this peer does not. */
   readonly holderApi: () => string | undefined;
+  /** Absent where pods have no images. */
+  readonly readBlob?: ReadBlob;
   readonly log: Logger;
 }
 
 export function backups(ports: BackupDependencies): ExtraResource {
   let underWay = 0;
 
+  const sendBlob = (digest: unknown): ReturnType<ExtraResource['handler']> => {
+    const { store, objects } = ports.parts;
+    const blob = keptImages(objects.view, store.view)
+      .flatMap(({ blobs }) => blobs)
+      .find((one) => one.digest === digest);
+    if (blob === undefined || ports.readBlob === undefined)
+      return refuse('not-found', `no loaded image has the blob ${String(digest)}`);
+    return Promise.resolve(
+      ok({ stream: withIdleTimeout(ports.readBlob(blob), ports.clock, IDLE_TIMEOUT_MS) }),
+    );
+  };
+
   const create = async ({ body }: ExtraRequest) => {
     const spec = (body['spec'] ?? {}) as Readonly<Record<string, unknown>>;
+    if (spec['blob'] !== undefined) return sendBlob(spec['blob']);
     const lock = backupLock.safeParse(spec['lock']);
     if (!lock.success) {
       return refuse('invalid', 'spec.lock must be derived from a passphrase, as skein backup does');
@@ -56,7 +73,8 @@ export function backups(ports: BackupDependencies): ExtraResource {
     kind: 'Backup',
     description:
       'Responds with an encrypted backup of the zone, as a stream of bytes. `spec.lock` is the key ' +
-      'material that `skein backup` derives from a passphrase.',
+      'material that `skein backup` derives from a passphrase. With a digest in `spec.blob` instead, responds with ' +
+      'that blob of a loaded image.',
     verbs: ['create'],
     handler: create,
   };

@@ -2,7 +2,7 @@
 
 import type { Mesh } from '../../../mesh/index.ts';
 import { currentAddresses } from '../../zone/federation/charter/own-entry.ts';
-import type { StoreView } from '../../../consensus/index.ts';
+import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 import type { ObjectView } from '../../objects/objects.ts';
@@ -15,6 +15,11 @@ import {
   storedPeers,
   type ClusterRecord,
 } from '../../zone/pki/records.ts';
+import {
+  backedUpImages,
+  isBackedUp,
+  type BackedUpImage,
+} from '../../zone/backup/backup-contents.ts';
 import type { BackupLock } from '../../zone/backup/backup-key.ts';
 import { writeBackup, type BackupLabel } from '../../zone/backup/backup-file.ts';
 import type { OpenedParts } from '../peer-parts.ts';
@@ -30,8 +35,10 @@ export interface BackupManifest {
   readonly term: number;
   /** The zone's members at the time of the backup. */
   readonly peers: readonly { readonly name: string; readonly addresses: readonly string[] }[];
-  /** The claims whose data is in no backup. */
+  /** The claims that have a volume. */
   readonly claims: readonly string[];
+  /** The loaded images that workloads use. Absent below format level 5. */
+  readonly images?: readonly BackedUpImage[];
 }
 
 export interface BackupSource {
@@ -70,6 +77,9 @@ export async function takeBackup(
     term: store.status().term,
     peers: membersIn(store.view, parts.mesh),
     claims: claimsWithData(objects.view),
+    ...(hasLevelFeature(store.view, 'block-backups') && {
+      images: backedUpImages(objects.view, store.view),
+    }),
   };
   const label: BackupLabel = {
     cluster: manifest.cluster.name,
@@ -103,5 +113,5 @@ const membersIn = (view: StoreView, mesh: Pick<Mesh, 'member'>): BackupManifest[
 const claimsWithData = (view: Pick<ObjectView, 'list'>): readonly string[] =>
   view
     .list('PersistentVolumeClaim')
-    .filter(({ spec }) => (spec?.volumeName ?? '') !== '')
+    .filter((claim) => (claim.spec?.volumeName ?? '') !== '' && isBackedUp(claim))
     .map(qualifiedName);

@@ -82,6 +82,13 @@ export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraRe
       const remedy = 'upgrade all peers, then run skein upgrade finish';
       return refuse('invalid', `spec.volumes: older peers would leave the volumes out: ${remedy}`);
     }
+    if (spec.data.maxPauseSeconds !== undefined && !hasLevelFeature(store.view, 'block-backups'))
+      return refuse(
+        'invalid',
+        'spec.maxPauseSeconds: older peers would ignore it: upgrade all peers, then run skein upgrade finish',
+      );
+    if (request.query.has('dryRun'))
+      return reply(scheduleObject({ ...spec.data, setAtMs: clock.wallMs() }, store.view));
     const value = JSON.stringify({ ...spec.data, setAtMs: clock.wallMs() });
     const refusal = await write({ type: 'put', key: scheduleKey, value }, request);
     return refusal ?? reply(objects()[0]);
@@ -101,7 +108,7 @@ export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraRe
       'The schedule of backups; at most one object, named `zone`. `to` is a directory or ' +
       "`s3://BUCKET/PREFIX`, and `secret` names the bucket's credentials. `atSeconds` counts from " +
       'midnight, UTC. `keep` is the number of backups to retain. The status has the last backup, ' +
-      'the claims of which it has no consistent copy (`gaps`), and the last failure.',
+      'the claims of which it has no consistent copy (`gaps`), the pauses of pods (`notes`), and the last failure.',
     spec: backupSchedule,
     verbs: ['get', 'list', 'create', 'delete'],
     handler: async (request) => {

@@ -4,6 +4,8 @@
 // a geo-replicated volume is read without a pod, from a snapshot.
 
 import { z } from 'zod';
+import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
+import { PAUSE_LIMIT_SECONDS } from '../../zone/backup/backup-schedule.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError, unwrap } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
@@ -19,23 +21,22 @@ import {
   readTemporarySnapshot,
   restoreLink,
   termToBackUp,
-  type ChainLink,
 } from '../../node/storage/geo/backup-snapshots.ts';
 import type { GeoVolumes } from '../../node/storage/geo/geo-attacher.ts';
 import { nodeOfGeoVolume } from '../../objects/storage/geo-volumes.ts';
-import type {
-  VolumeArchives,
-  VolumeFilling,
-} from '../../node/containers/volumes/volume-archives.ts';
+import type { VolumeDisk } from '../../node/containers/volumes/volume-disk.ts';
+import type { VolumeFilling } from '../../node/containers/volumes/volume-archives.ts';
 import type { Objects } from '../../objects/objects.ts';
+import { bytesQuantity } from '../../values/quantity.ts';
 import { withIdleTimeout } from './idle-timeout-stream.ts';
-import { readVolume, UNREAD_TIMEOUT_MS } from './volume-reading.ts';
+import { readSnapshotChanges, readVolume, UNREAD_TIMEOUT_MS } from './volume-reading.ts';
 import { fillThrough } from './volume-snapshots.ts';
 import { podAtFullPeer } from '../../light-peers/api-forwarding.ts';
 import type { FullPeerAccess } from '../../light-peers/light-log.ts';
 import type { NodeParts } from '../peer-parts.ts';
 import { apiVersion, refuse } from '../extra-replies.ts';
 
+const MIB = 1 << 20;
 const KIND = 'VolumeData';
 /** Tells clients that `spec.freeze` was obeyed. Peers of 0.2.0 ignore that field. */
 const FROZEN_TYPE = 'application/octet-stream; frozen=true';
@@ -48,6 +49,8 @@ const spec = z.object({
   claim: z.string().optional(),
   /** Freezes the containers that use the volume while it is read. */
   freeze: z.boolean().default(false),
+  /** Asks for a change stream, and limits the freeze of a volume that changes while it is read. */
+  maxPauseSeconds: z.number().min(0).max(PAUSE_LIMIT_SECONDS).optional(),
   /** The chunk to write; absent for a read. */
   piece: z
     .object({
@@ -56,17 +59,22 @@ const spec = z.object({
       /** The chunk's bytes, in base64. */
       data: z.string(),
       isLast: z.boolean(),
+      /** Refuses the chunk if these further bytes would bring the disk close to the eviction of pods. */
+      neededBytes: z.number().min(0).optional(),
+      /** Whether the stream is a chain of change streams. */
+      isChanges: z.boolean().optional(),
       /** Present if the stream is a snapshot's send stream: its position in a chain. */
       link: z.object({ index: z.number().int().min(0), count: z.number().int().min(1) }).optional(),
     })
     .optional(),
 });
 
-type Spec = z.infer<typeof spec>;
+type Piece = NonNullable<z.infer<typeof spec>['piece']>;
 export type VolumeDataRequest = z.input<typeof spec>;
 
 interface VolumeDataDependencies {
   readonly objects: Pick<Objects, 'view'>;
+  readonly store: Pick<Store, 'view'>;
   readonly mesh: Pick<Mesh, 'self' | 'memberNamed'>;
   /** Undefined at a witness. */
   readonly work: Pick<NodeParts, 'volumes' | 'driver' | 'disk' | 'geoVolumes'> | undefined;
@@ -91,6 +99,7 @@ async function readSnapshot(
   deps: VolumeDataDependencies,
   claim: Stored<'PersistentVolumeClaim'> | undefined,
   number: number,
+  wantsChanges: boolean,
 ): Promise<Outcome> {
   const id = claim?.spec?.volumeName ?? '';
   const volume = deps.objects.view.get('PersistentVolume', '', id);
@@ -106,7 +115,12 @@ async function readSnapshot(
     const term = await termToBackUp(geo, volume!);
     if (term === undefined)
       return ok({ body: { apiVersion, kind: KIND, status: { isStandby: true } } });
-    const files = readTemporarySnapshot(geo.snapshots, { id, term, number }, disk.archives.pack);
+    const { blocks, archives } = disk;
+    const read = (path: string): AsyncIterable<Uint8Array> =>
+      wantsChanges && blocks !== undefined
+        ? readSnapshotChanges(blocks, path)
+        : archives.pack(path);
+    const files = readTemporarySnapshot(geo.snapshots, { id, term, number }, read);
     return ok({ stream: withIdleTimeout(files, deps.clock, UNREAD_TIMEOUT_MS) });
   } catch (error) {
     return failed(asSkeinError(error));
@@ -135,11 +149,12 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
   let snapshotsRead = 0;
 
   const startFilling = (
-    archives: VolumeArchives,
+    { archives, blocks }: VolumeDisk,
     path: string,
-    link: ChainLink | undefined,
+    { link, isChanges }: Piece,
   ): VolumeFilling => {
     const over = (): void => void fillings.delete(path);
+    if (isChanges === true) return fillThrough((stream) => blocks!.fill(path, stream), clock, over);
     if (link === undefined) return archives.fill(path, over);
     const receive = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
       const tree = await treeAt(work?.geoVolumes, path);
@@ -149,11 +164,24 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
   };
 
   const fill = async (
-    archives: VolumeArchives,
+    disk: VolumeDisk,
     path: string,
-    { offset, data, isLast, link }: NonNullable<Spec['piece']>,
+    piece: Piece,
   ): Promise<Result<ExtraReply>> => {
-    if (offset === 0 && !fillings.has(path)) fillings.set(path, startFilling(archives, path, link));
+    const { offset, data, isLast, isChanges } = piece;
+    if (isChanges === true && disk.blocks === undefined)
+      return refuse('invalid', 'the volumes of this backup can be restored only on Linux');
+    const spareBytes =
+      piece.neededBytes === undefined ? undefined : await disk.blocks?.spareBytes(path);
+    if (spareBytes !== undefined && spareBytes < piece.neededBytes!) {
+      const lacking = bytesQuantity(Math.ceil((piece.neededBytes! - spareBytes) / MIB) * MIB);
+      await fillings.get(path)?.finish();
+      return refuse(
+        'invalid',
+        `the disk of this node lacks ${lacking} for the copy, beside the tenth that must stay free: free some space, or add a machine`,
+      );
+    }
+    if (offset === 0 && !fillings.has(path)) fillings.set(path, startFilling(disk, path, piece));
     const filling = fillings.get(path);
     if (filling?.hereBytes() !== offset) {
       const why = `the upload to the volume cannot continue at byte ${offset}: its peer has restarted, or another client is writing to it. Start again`;
@@ -162,13 +190,19 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
     await filling.add(Buffer.from(data, 'base64'));
     const done = isLast ? await filling.finish() : ok(undefined);
     if (!done.ok) return done;
-    return ok({ body: { apiVersion, kind: KIND, status: { hereBytes: filling.hereBytes() } } });
+    return ok({
+      body: { apiVersion, kind: KIND, status: { hereBytes: filling.hereBytes(), isChanges } },
+    });
   };
 
   const create = async ({ namespace, body }: ExtraRequest): Promise<Outcome> => {
     const asked = spec.safeParse(body['spec']);
     if (!asked.success) return refuse('invalid', `spec: ${z.prettifyError(asked.error)}`);
     const { pod: name, volume, piece, freeze, claim } = asked.data;
+    // Until then the zone may go back to a release that cannot read change streams.
+    const maxPauseSeconds = hasLevelFeature(deps.store.view, 'block-backups')
+      ? asked.data.maxPauseSeconds
+      : undefined;
     if (claim !== undefined) {
       if (piece !== undefined)
         return refuse('invalid', 'spec.piece: needs spec.pod instead of spec.claim');
@@ -176,6 +210,7 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
         deps,
         objects.view.get('PersistentVolumeClaim', namespace, claim),
         ++snapshotsRead,
+        maxPauseSeconds !== undefined,
       );
     }
     const pod =
@@ -196,10 +231,10 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
         `pod ${namespace}/${name} has no volume "${volume}" with files on this node`,
       );
     }
-    if (piece !== undefined) return fill(work.disk.archives, path, piece);
+    if (piece !== undefined) return fill(work.disk, path, piece);
     const files = await readVolume(
       { ...work, view: objects.view, clock },
-      { podUid, volume, freeze },
+      { podUid, volume, freeze, maxPauseSeconds },
     );
     return files.ok
       ? ok({ stream: files.value, ...(freeze && { contentType: FROZEN_TYPE }) })
@@ -215,7 +250,8 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
       "Reads the files of a running pod's volume as a tar stream, or, with `piece`, writes a chunk " +
       'of such a stream into it. Used by backups and restores. The response may redirect to the ' +
       "peer of the pod's node. With `claim`, reads a snapshot of a geo-replicated claim. With " +
-      '`piece.link`, the stream is one of a chain of snapshots.',
+      '`piece.link`, the stream is one of a chain of snapshots. With `maxPauseSeconds` or `piece.isChanges`, it is a ' +
+      'change stream.',
     spec,
     verbs: ['create'],
     isUnlisted: true,

@@ -5,7 +5,7 @@ import type { Clock } from '../../../runtime/index.ts';
 import type { ExaminationDependencies } from '../../node/health/examination.ts';
 import { proxyReport } from '../../objects/ingress/proxy-report.ts';
 import { storedPeers, type PeerRecord } from '../../zone/pki/records.ts';
-import { backupProblemOf } from '../../zone/backup/backup-schedule.ts';
+import { backupProblemOf } from '../../zone/backup/backup-findings.ts';
 import { pendingRollbacks } from '../../zone/federation/mirroring/rollback.ts';
 import { lossesExceedingCapacity } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import { federationFindings } from '../federation/federation-findings.ts';
@@ -40,7 +40,7 @@ export const examinationDependencies = (
     members: () => membersIn(store),
     wasRecovered: () => epochOf(store.view) !== foundingEpoch,
   },
-  backup: () => backupProblemOf(store.view, clock.wallMs()),
+  backup: () => backupProblemOf(objects.view, store.view, clock.wallMs()),
   losses: () => lossesExceedingCapacity(objects.view, store.view, federation),
   federation: () =>
     federationFindings(

@@ -51,6 +51,18 @@ export const moveSpec = z.object({
       'Default: the same machine if the class changes and fits there, otherwise another one.',
     ),
   storageClassName: z.string().optional().describe('Default: the class that each claim has.'),
+  restore: z
+    .object({ source: z.string().max(512), usedBytes: z.number().min(0) })
+    .optional()
+    .describe(
+      'The client fills the new volume of one claim from a backup, through `status.upload`.',
+    ),
+  upload: z
+    .object({ id: z.string(), isDone: z.boolean() })
+    .optional()
+    .describe(
+      'Starts nothing. Keeps such a move alive for three minutes, or lets it switch the volumes.',
+    ),
 });
 export type MoveSpec = z.infer<typeof moveSpec>;
 
@@ -176,6 +188,12 @@ export function planRequest(
   const { view, records } = sources;
   if (!hasLevelFeature(records, 'volume-moves'))
     return invalid('volumes can move once all peers are upgraded: run skein upgrade finish');
+  if (spec.restore !== undefined && !hasLevelFeature(records, 'block-backups'))
+    return invalid(
+      'a restore can replace a volume once all peers are upgraded: run skein upgrade finish',
+    );
+  if (spec.restore !== undefined && spec.claims.length > 1)
+    return invalid('spec.restore: name one claim');
   const get = (name: string): Claim | undefined =>
     view.get('PersistentVolumeClaim', namespace, name);
   const asked = [...new Set(spec.claims)];
@@ -201,6 +219,7 @@ export function planRequest(
     (name) => storageClassOf(get(name)!) === (spec.storageClassName ?? storageClassOf(get(name)!)),
   );
   if (
+    spec.restore === undefined &&
     isSameClass &&
     (spec.node === undefined
       ? spec.storageClassName !== undefined
@@ -241,6 +260,11 @@ export function planRequest(
       : invalid(`cannot move ${names.join(', ')}: ${node.error.message}`);
   };
 
+  if (spec.restore !== undefined) {
+    const besideOld = attempt(asked, (node) => node === (here ?? node));
+    const anywhere = besideOld.ok ? besideOld : attempt(asked, () => true);
+    return anywhere.ok ? anywhere : besideOld;
+  }
   const inPlace =
     !isSameClass && (spec.node ?? here) === here
       ? attempt(asked, (node) => node === (here ?? node))

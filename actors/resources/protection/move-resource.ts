@@ -1,12 +1,13 @@
 // Volume moves as an API resource: start one, follow it, and cancel it.
 
-import type { Store } from '../../../consensus/index.ts';
+import { unchangedKey, type Store } from '../../../consensus/index.ts';
 import { randomUuid, type Clock, type Random } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import type { Objects } from '../../objects/objects.ts';
 import {
   auxiliaryClaimName,
   hasEnded,
+  holderName,
   moveRecords,
   progressRecords,
   VOLUME_MOVES,
@@ -15,7 +16,8 @@ import {
 import { trialPlacement } from '../../zone/scheduling/trial-placement.ts';
 import { apiVersion, refuse, reply } from '../extra-replies.ts';
 import { parseSpec, writeRecords } from '../zone-settings.ts';
-import { moveSpec, planRequest } from './move-request.ts';
+import { inNameOf } from '../../objects/store/object-store.ts';
+import { moveSpec, planRequest, type MoveSpec } from './move-request.ts';
 
 const kind = 'VolumeMove';
 
@@ -38,6 +40,16 @@ export interface VolumeMoveObject {
     readonly message: string | undefined;
     /** How long the pods were stopped, once they are ready again. */
     readonly stoppedSeconds: number | undefined;
+    /** Present if the move restores a backup: the pod that mounts the new volume, and that volume's claim. */
+    readonly upload?:
+      | {
+          readonly id: string;
+          readonly source: string;
+          readonly isDone: boolean;
+          readonly pod: string;
+          readonly claim: string;
+        }
+      | undefined;
   };
 }
 
@@ -70,10 +82,17 @@ export function volumeMoves({
       phase === 'done' && stopped?.readyPods
         ? Math.ceil((sinceMs - stopped.atMs) / 1_000)
         : undefined;
+    const upload = move.restore && {
+      id: move.id,
+      source: move.restore.source,
+      isDone: move.restore.isFilled === true,
+      pod: holderName(move, 'target'),
+      claim: auxiliaryClaimName(move, name, 'new'),
+    };
     const object = { kind, apiVersion, metadata: { namespace, name } };
     return {
       ...object,
-      status: { phase, node, claims, percent, message: problem?.why, stoppedSeconds },
+      status: { phase, node, claims, percent, message: problem?.why, stoppedSeconds, upload },
     };
   };
   const write = async (
@@ -86,16 +105,50 @@ export function volumeMoves({
       : await writeRecords(store, [moveRecords.at(key).put(move)], behalf, `the move of ${key}`);
     return written?.ok === false ? written : reply(objectOf([key, move]));
   };
+  /** Conditional, because a write from an outdated record would take the move back to an earlier phase. */
+  const continueUpload = async (
+    key: string,
+    { id, isDone }: NonNullable<MoveSpec['upload']>,
+    { behalf }: ExtraRequest,
+  ): ReturnType<typeof reply> => {
+    const record = moveRecords.at(key);
+    const move = record.read(records);
+    if (move?.id !== id || move.restore === undefined)
+      return refuse('not-found', `another command has taken over the restore of ${key}`);
+    if (hasEnded(move) || move.restore.isFilled === true) return reply(objectOf([key, move]));
+    const next = {
+      ...move,
+      restore: { ...move.restore, renewedMs: clock.wallMs(), isFilled: isDone },
+    };
+    const written = await store.transact(
+      { compare: [unchangedKey(records, record.key)], success: [record.put(next)] },
+      inNameOf(behalf),
+    );
+    return written.ok ? reply(objectOf([key, written.value.succeeded ? next : move])) : written;
+  };
   const start = (request: ExtraRequest): ReturnType<typeof reply> => {
     const spec = parseSpec(moveSpec, request);
+    if (!spec.ok) return Promise.resolve(spec);
+    const { claims, restore, upload } = spec.value;
+    if (upload !== undefined)
+      return continueUpload(`${request.namespace}/${claims[0]}`, upload, request);
     const sources = { view, records, tryPlacement: trialPlacement(view, records) };
-    const planned = spec.ok
-      ? planRequest(sources, request.namespace, spec.value, randomUuid(random).slice(0, 6))
-      : spec;
+    const planned = planRequest(
+      sources,
+      request.namespace,
+      spec.value,
+      randomUuid(random).slice(0, 6),
+    );
     if (!planned.ok) return Promise.resolve(planned);
     return write(
       `${request.namespace}/${planned.value.claims[0]!.name}`,
-      { ...planned.value, phase: 'measuring', sinceMs: clock.wallMs(), by: request.user.name },
+      {
+        ...planned.value,
+        phase: 'measuring',
+        sinceMs: clock.wallMs(),
+        by: request.user.name,
+        restore: restore && { ...restore, renewedMs: clock.wallMs() },
+      },
       request,
     );
   };

@@ -148,7 +148,7 @@ export function volumeReports({
         lastBackup: timeText(
           lastBackupMs(claim, volume !== undefined && (oldVolumeOf ?? newVolumeOf) === undefined),
         ),
-        backupGap: gapOf(claim)?.reason,
+        backupGap: gapOf(claim)?.isCovered === true ? undefined : gapOf(claim)?.reason,
         oldVolumeOf,
         newVolumeOf,
         movingTo: move?.node,

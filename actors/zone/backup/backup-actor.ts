@@ -8,6 +8,7 @@
 
 import {
   atRevision,
+  hasLevelFeature,
   type KeyValue,
   type Store,
   type TransactionResult,
@@ -17,11 +18,12 @@ import { asSkeinError, failed, ok, SkeinError, unwrap } from '../../../runtime/i
 import type { Objects, ObjectWrite } from '../../objects/objects.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 import { absentClaims, otherZoneOf } from '../../objects/storage/remote-claims.ts';
-import { isAuxiliaryClaim } from '../../objects/storage/volume-moves.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { DutyDefinition, DutyLock } from '../duties/duty.ts';
 import { lockCompare, loopWork } from '../duties/duty.ts';
-import { removeOutdated } from './backup-chains.ts';
+import { removeOutdated, scheduleMarker, siblingBackups } from './backup-chains.ts';
+import { backedUpImages, isBackedUp } from './backup-contents.ts';
+import type { ReadBlob } from './image-backups.ts';
 import type { BackupLabel } from './backup-file.ts';
 import { withExpected, type BackupGap } from './backup-gaps.ts';
 import { lastGoodCopy } from './backup-retention.ts';
@@ -37,6 +39,7 @@ import {
   fileName,
   scheduleKey,
   scheduleRecord,
+  timeOf,
   waitMs,
 } from './backup-schedule.ts';
 import type { BackupReport, BackupSchedule, MadeBackup } from './backup-schedule.ts';
@@ -44,6 +47,7 @@ import {
   fileNameOf,
   saveVolumes,
   type ReadClaim,
+  type SavedVolumes,
   type SnapshotReader,
   type ZonedClaim,
 } from './volume-backups.ts';
@@ -63,6 +67,8 @@ export interface BackupWork {
   readonly open: OpenBackupDestination;
   readonly readClaim: ReadClaim;
   readonly snapshotsOf: SnapshotReader;
+  readonly readBlob: ReadBlob;
+  readonly newStreamId: () => string;
   /** The name of this peer. */
   readonly name: string;
 }
@@ -87,13 +93,11 @@ function writeReport(
   return store.transact(transaction, inNameOf(BEHALF));
 }
 
-interface FinishedBackup extends MadeBackup {
-  readonly gaps?: readonly BackupGap[];
-}
+type FinishedBackup = MadeBackup & Partial<SavedVolumes>;
 
 const claimsOf = ({ objects: { view }, store }: BackupArguments): readonly ZonedClaim[] =>
   [...view.list('PersistentVolumeClaim'), ...absentClaims(view, store.view, '')]
-    .filter((claim) => !isAuxiliaryClaim(claim))
+    .filter(isBackedUp)
     .map((claim) => ({ claim, otherZone: otherZoneOf(view, store.view, claim) }));
 
 /** Saves the volumes, if the backup has any, and removes older backups. Throws if a claim failed. */
@@ -103,16 +107,18 @@ async function finishBackup(
   destination: BackupDestination,
   { name, label }: MadeBackup,
   signal: AbortSignal,
-): Promise<readonly BackupGap[]> {
-  const { objects, dutyLock, readClaim, snapshotsOf } = work;
+): Promise<SavedVolumes> {
+  const { objects, store, dutyLock } = work;
   const also = { compare: [lockCompare(dutyLock)], success: [] };
   const write = (one: ObjectWrite) => objects.write([one], also, BEHALF);
   const claims = claimsOf(work);
   const files = new Map(claims.map(({ claim }) => [qualifiedName(claim), fileNameOf(claim)]));
-  const volumes = { name, schedule, destination, claims, readClaim, snapshotsOf, write, signal };
-  const saved: Result<readonly BackupGap[]> =
+  const hasImages = label !== undefined && hasLevelFeature(store.view, 'block-backups');
+  const images = hasImages ? backedUpImages(objects.view, store.view) : [];
+  const volumes = { ...work, name, schedule, destination, claims, images, write, signal };
+  const saved: Result<SavedVolumes> =
     label === undefined
-      ? ok([])
+      ? ok({ gaps: [], notes: [] })
       : await saveVolumes({ ...volumes, label }).then(ok, (error: unknown) =>
           failed(asSkeinError(error)),
         );
@@ -122,10 +128,16 @@ async function finishBackup(
   const left = await removeOutdated(destination, retention).catch((error: unknown) => {
     throw saved.ok ? error : saved.error;
   });
-  return unwrap(saved).map((gap) => {
-    const lastGood = lastGoodCopy(left, files.get(gap.claim)!);
+  const { gaps, notes } = unwrap(saved);
+  const siblings = gaps.some(({ isCovered }) => isCovered)
+    ? await siblingBackups(destination, name, scheduleMarker(schedule))
+    : [];
+  const all = [...left, ...siblings].sort((a, b) => timeOf(a.name) - timeOf(b.name));
+  const withLastGood = (gap: BackupGap): BackupGap => {
+    const lastGood = lastGoodCopy(gap.isCovered === true ? all : left, files.get(gap.claim)!);
     return { ...gap, ...(lastGood !== undefined && { lastGood }) };
-  });
+  };
+  return { gaps: gaps.map(withLastGood), notes };
 }
 
 async function makeBackup(
@@ -146,8 +158,10 @@ async function makeBackup(
     const isResumed = isWritten && waitMs(schedule, { madeAtMs: begun.atMs }, clock.wallMs()) > 0;
     const made = isResumed ? ok(begun) : await writeState(work, kv, schedule, destination);
     if (!made.ok) return made;
-    const gaps = await finishBackup(work, schedule, destination, made.value, signal);
-    return ok({ ...made.value, gaps });
+    return ok({
+      ...made.value,
+      ...(await finishBackup(work, schedule, destination, made.value, signal)),
+    });
   } catch (error) {
     return failed(asSkeinError(error));
   }
@@ -206,8 +220,15 @@ async function reportOutcome(
   const last = backupReportRecord.read(store.view);
   const earlierGaps = last?.madeAtMs === undefined ? undefined : (last.gaps ?? []);
   const gaps = withExpected(made.ok ? (made.value.gaps ?? []) : [], earlierGaps);
+  const notes = (made.ok && made.value.notes) || [];
   const report: BackupReport = made.ok
-    ? { madeAtMs: made.value.atMs, name: made.value.name, ...(gaps.length > 0 && { gaps }), by }
+    ? {
+        madeAtMs: made.value.atMs,
+        name: made.value.name,
+        ...(gaps.length > 0 && { gaps }),
+        ...(notes.length > 0 && { notes }),
+        by,
+      }
     : {
         ...last,
         failedAtMs: clock.wallMs(),

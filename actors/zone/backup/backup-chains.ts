@@ -1,16 +1,22 @@
 // Chains of incremental backups: which earlier backup a volume's next one builds on, and which backups others need.
 //
-//   A.backup.volumes/shop.db                           a whole snapshot
+//   A.backup.volumes/shop.db                           the whole volume
 //   B.backup.volumes/shop.db, after+A.backup           the difference from A; the second file marks the dependency
 //
 // The files are encrypted and no peer can read them, so the names alone say how backups depend on each other.
 
 import { hash32 } from '../../kinds/values/stable-hash.ts';
 import type { BackupDestination } from './backup-destination.ts';
-import { PARENT_PREFIX, volumeFolder } from './backup-file.ts';
-import { removableBackups, type Retention, type StoredBackup } from './backup-retention.ts';
+import { SCHEDULE_PREFIX, volumeFolder } from './backup-file.ts';
+import {
+  parentsIn,
+  removableBackups,
+  type Retention,
+  type StoredBackup,
+} from './backup-retention.ts';
 import { backupsOf, clusterOf, stampOf, timeOf, type BackupSchedule } from './backup-schedule.ts';
 
+const STREAM_PREFIX = 'stream+';
 const WEEK_MS = 7 * 86_400_000;
 /** The first Monday after the epoch. */
 const MONDAY_MS = 4 * 86_400_000;
@@ -31,30 +37,69 @@ export const snapshotPrefix = ({ lock }: Pick<BackupSchedule, 'lock'>): string =
 export const snapshotName = (schedule: Pick<BackupSchedule, 'lock'>, backup: string): string =>
   snapshotPrefix(schedule) + stampOf(backup).toLowerCase();
 
-export const markerFile = (backup: string, parent: string): string =>
-  `${volumeFolder(backup)}/${PARENT_PREFIX}${parent}`;
+const emptyFile = async function* (): AsyncGenerator<Uint8Array> {};
 
-/** Returns a search for the newest backup before `backup`, in the same chain, that has a claim's file. */
+export const writeMarker = (
+  { destination, name }: { readonly destination: BackupDestination; readonly name: string },
+  marker: string,
+): Promise<void> => destination.write(`${volumeFolder(name)}/${marker}`, emptyFile());
+
+/** The name of the marker that every backup of a schedule has, in all of its zones. */
+export const scheduleMarker = ({ lock }: Pick<BackupSchedule, 'lock'>): string =>
+  SCHEDULE_PREFIX + hash32(lock.salt).toString(16);
+
+/** Each attempt to save a claim writes such a marker, with the id of its change stream. */
+export const streamMarker = (file: string, id: string): string => `${STREAM_PREFIX}${file}+${id}`;
+
+/** The id of the stream in a claim's file. Undefined if it has none, or if the markers leave it open. */
+export function streamIdOf({ files }: StoredBackup, file: string): string | undefined {
+  const prefix = streamMarker(file, '');
+  const [marker, another] = [...files].filter((name) => name.startsWith(prefix));
+  return another === undefined ? marker?.slice(prefix.length) : undefined;
+}
+
+export type FindParent = (file: string) => Promise<StoredBackup | undefined>;
+
+/** Returns a search for the newest backup before `backup`, in the same chain, that has a file and all that it needs. */
 export function createParentSearch(
   destination: Pick<BackupDestination, 'list'>,
   backup: string,
   everySeconds: number,
-): (file: string) => Promise<string | undefined> {
-  const listed = new Map<string | undefined, readonly string[]>();
-  const list = async (folder?: string): Promise<readonly string[]> => {
-    if (!listed.has(folder)) listed.set(folder, await destination.list(folder));
-    return listed.get(folder)!;
-  };
+): FindParent {
+  const { list } = destination;
   const isBefore = (other: string): boolean =>
     other < backup && chainOf(other, everySeconds) === chainOf(backup, everySeconds);
-  return async (file) => {
-    for (const other of backupsOf(await list(), clusterOf(backup))
-      .filter(isBefore)
-      .toReversed()) {
-      if ((await list(volumeFolder(other))).includes(file)) return other;
+  const readIntact = async (): Promise<readonly StoredBackup[]> => {
+    const intact: StoredBackup[] = [];
+    for (const name of backupsOf(await list(), clusterOf(backup)).filter(isBefore)) {
+      const files = await list(volumeFolder(name));
+      // Somebody may have deleted a link. The chain then goes on from before it.
+      if (parentsIn(files).every((parent) => intact.some((one) => one.name === parent)))
+        intact.push({ name, files: new Set(files) });
     }
-    return undefined;
+    return intact;
   };
+  let earlier: Promise<readonly StoredBackup[]> | undefined;
+  return async (file) =>
+    (await (earlier ??= readIntact())).findLast(({ files }) => files.has(file));
+}
+
+/** The newest backups that the schedule's other zones have written to this destination, the oldest first. */
+export async function siblingBackups(
+  destination: Pick<BackupDestination, 'list'>,
+  backup: string,
+  marker: string,
+): Promise<readonly StoredBackup[]> {
+  const names = await destination.list();
+  const clusters = new Set(names.map(clusterOf));
+  clusters.delete(clusterOf(backup));
+  const siblings: StoredBackup[] = [];
+  // The newest may be incomplete still.
+  for (const name of [...clusters].flatMap((cluster) => backupsOf(names, cluster).slice(-2))) {
+    const files = new Set(await destination.list(volumeFolder(name)));
+    if (files.has(marker)) siblings.push({ name, files });
+  }
+  return siblings.sort((a, b) => timeOf(a.name) - timeOf(b.name));
 }
 
 /** Removes the backups that retention does not need. Resolves with those that are left, the oldest first. */

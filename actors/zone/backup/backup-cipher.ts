@@ -89,6 +89,9 @@ export function newFileKey({ publicKey }: BackupLock): {
   };
 }
 
+/** The private keys that were derived so far. Only a command may have one: a peer must forget them. */
+export type KeyCache = Map<string, SealingKey>;
+
 /** Opens the chunks of a file in order. Throws `unauthorized` for a wrong passphrase, `corrupt` for a damaged key. */
 export async function openFileKey(
   passphrase: string,
@@ -96,8 +99,11 @@ export async function openFileKey(
   sealed: string,
   preamble: Uint8Array,
   mostBytes: number,
+  keys: KeyCache = new Map(),
 ): Promise<ChunkCipher> {
-  const own = await keyOf(passphrase, bytesOf(lock.salt));
+  const name = `${lock.salt} ${passphrase}`;
+  const own = keys.get(name) ?? (await keyOf(passphrase, bytesOf(lock.salt)));
+  keys.set(name, own);
   if (text(own.publicKey) !== lock.publicKey) {
     throw new SkeinError('unauthorized', 'wrong passphrase for this backup');
   }

@@ -1,5 +1,7 @@
 // The port to a backup destination, where scheduled backups are stored.
 
+import type { ReadableFile } from './backup-file.ts';
+
 /** The credentials and settings for a bucket, under the names that other programs use too. */
 export interface BucketAccess {
   readonly AWS_ACCESS_KEY_ID?: string;
@@ -26,6 +28,11 @@ export interface BackupDestination {
   readonly remove: (name: string) => Promise<void>;
   /** Removes the remains, if any, of a file whose writer died. */
   readonly clear: (name: string) => Promise<void>;
+}
+
+/** A destination from which a restore reads. */
+export interface ReadableDestination extends BackupDestination {
+  readonly open: (name: string) => Promise<ReadableFile>;
 }
 
 export type OpenBackupDestination = (

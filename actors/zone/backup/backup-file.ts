@@ -1,13 +1,20 @@
-// The format of a backup, which docs/guides/backup.md describes: written as a stream, read from a file.
+// The format of a backup, which docs/reference/backup-format.md describes: written as a stream, read from a file.
 //
 //   SKEINBAK | version (4) | length (4) | header in JSON | chunks: length (4), sealed bytes | an empty chunk: the end
 //
 // The first chunk is the manifest, in JSON; the others are the state of the store. Numbers are little-endian.
 
 import { z } from 'zod';
-import type { Disk, DiskFile } from '../../../consensus/index.ts';
+import type { DiskFile } from '../../../consensus/index.ts';
 import { asSkeinError, SkeinError } from '../../../runtime/index.ts';
-import { newFileKey, openFileKey, TAG_BYTES, type ChunkCipher } from './backup-cipher.ts';
+import type { ChangesSummary } from '../../objects/storage/change-stream.ts';
+import {
+  newFileKey,
+  openFileKey,
+  TAG_BYTES,
+  type ChunkCipher,
+  type KeyCache,
+} from './backup-cipher.ts';
 import { backupLock, type BackupLock } from './backup-key.ts';
 
 /**
@@ -15,8 +22,10 @@ import { backupLock, type BackupLock } from './backup-key.ts';
  * file with a clear error.
  */
 const BACKUP_VERSION = 1;
-/** The version of a claim's file that contains the send stream of a snapshot, which is the newest version. */
+/** The version of a claim's file that contains the send stream of a snapshot. */
 export const SNAPSHOT_VERSION = 2;
+/** The version of a claim's file that contains a change stream, which is the newest version. */
+export const CHANGES_VERSION = 3;
 const MAGIC = Buffer.from('SKEINBAK');
 const PREFIX_BYTES = MAGIC.length + 8;
 const LENGTH_BYTES = 4;
@@ -79,6 +88,15 @@ function framed(chunk: Uint8Array): Buffer {
   return Buffer.concat([length, chunk]);
 }
 
+export type ReadableFile = Pick<DiskFile, 'read' | 'close'>;
+
+/** A disk or a bucket. */
+export interface FileSource {
+  readonly open: (path: string, access: 'read') => Promise<ReadableFile>;
+  /** Saves the derivation of a key for each file. */
+  readonly keys?: KeyCache;
+}
+
 export interface OpenBackup<M> {
   readonly label: BackupLabel;
   readonly manifest: M;
@@ -91,7 +109,7 @@ export interface OpenBackup<M> {
 }
 
 /** Reads the unencrypted metadata. Errors: not-found, invalid (not a backup), unsupported (a newer format), corrupt. */
-export async function readLabel(disk: Disk, path: string): Promise<BackupLabel> {
+export async function readLabel(disk: FileSource, path: string): Promise<BackupLabel> {
   const file = await openFile(disk, path);
   try {
     const { lock: _lock, key: _key, ...label } = (await readHeader(file, path)).header;
@@ -103,7 +121,7 @@ export async function readLabel(disk: Disk, path: string): Promise<BackupLabel> 
 
 /** Errors: those of `readLabel`; unauthorized (a wrong passphrase). `M` is what was written as manifest. */
 export async function openBackup<M>(
-  disk: Disk,
+  disk: FileSource,
   path: string,
   passphrase: string,
 ): Promise<OpenBackup<M>> {
@@ -111,7 +129,7 @@ export async function openBackup<M>(
   try {
     const { header, preamble } = await readHeader(file, path);
     const { lock, key, ...label } = header;
-    const cipher = await openFileKey(passphrase, lock, key, preamble, CHUNK_LIMIT_BYTES);
+    const cipher = await openFileKey(passphrase, lock, key, preamble, CHUNK_LIMIT_BYTES, disk.keys);
     const chunks = readChunks(file, path, preamble.length, cipher);
     const first = await chunks.next();
     if (first.done === true) throw damaged(path, preamble.length, 'it has no manifest');
@@ -123,7 +141,7 @@ export async function openBackup<M>(
   }
 }
 
-async function openFile(disk: Disk, path: string): Promise<DiskFile> {
+async function openFile(disk: FileSource, path: string): Promise<ReadableFile> {
   try {
     return await disk.open(path, 'read');
   } catch (error) {
@@ -133,7 +151,7 @@ async function openFile(disk: Disk, path: string): Promise<DiskFile> {
 }
 
 async function readHeader(
-  file: DiskFile,
+  file: ReadableFile,
   path: string,
 ): Promise<{ readonly header: Header; readonly preamble: Buffer }> {
   const prefix = Buffer.from(await file.read(0, PREFIX_BYTES));
@@ -142,10 +160,10 @@ async function readHeader(
   }
   if (prefix.length < PREFIX_BYTES) throw damaged(path, 0, 'the file is truncated');
   const version = prefix.readUInt32LE(MAGIC.length);
-  if (version !== BACKUP_VERSION && version !== SNAPSHOT_VERSION) {
+  if (version < BACKUP_VERSION || version > CHANGES_VERSION) {
     throw new SkeinError(
       'unsupported',
-      `${path} has format version ${version}, but this release reads up to version ${SNAPSHOT_VERSION}: use the release that wrote it, or a newer one`,
+      `${path} has format version ${version}, but this release reads up to version ${CHANGES_VERSION}: use the release that wrote it, or a newer one`,
     );
   }
   const length = prefix.readUInt32LE(MAGIC.length + 4);
@@ -164,7 +182,7 @@ async function readHeader(
 }
 
 async function* readChunks(
-  file: DiskFile,
+  file: ReadableFile,
   path: string,
   from: number,
   open: ChunkCipher,
@@ -208,6 +226,8 @@ export interface VolumeManifest {
   readonly claim: string;
   /** Present if the file has a send stream instead of a tar archive. `parent` is the backup that it builds on. */
   readonly snapshot?: { readonly parent?: string };
+  /** Present if it has a change stream. */
+  readonly changes?: { readonly parent?: string | undefined; readonly usedBytes: number };
 }
 
 /** The folder beside a backup that has the data of its claims. */
@@ -222,6 +242,22 @@ export const volumeFile = (backup: string, namespace: string, claim: string): st
 export const PARENT_PREFIX = 'after+';
 /** Begins the name of an empty file that names a claim's file whose copy is torn. */
 export const TORN_PREFIX = 'torn+';
+/** The same for a torn copy that contains the dump of a hook, and so counts as good. */
+export const DUMP_PREFIX = 'dump+';
+/** Begins the name of an empty file that identifies the schedule, and so the passphrase, in all of its zones. */
+export const SCHEDULE_PREFIX = 'schedule+';
+/** An empty file in a folder with a schedule's marker: nothing more will be added. */
+export const DONE_MARKER = 'done+';
+/** Begins the name of a file with a blob of an image. */
+export const BLOB_PREFIX = 'blob+';
+
+export const blobFileName = (digest: string): string => BLOB_PREFIX + digest.replace(':', '-');
+
+/** The prefix of the marker that a copy needs. */
+export function markerPrefixOf({ consistency, hasDump }: ChangesSummary): string | undefined {
+  if (consistency !== 'torn') return undefined;
+  return hasDump === true ? DUMP_PREFIX : TORN_PREFIX;
+}
 
 /** `skein restore` of 0.2.0 sends 2 MiB and up to one chunk more in a request, which must fit the API's limit. */
 const VOLUME_CHUNK_BYTES = 128 << 10;

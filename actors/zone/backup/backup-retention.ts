@@ -29,7 +29,13 @@ export const lastGoodCopy = (backups: readonly StoredBackup[], file: string): st
 const lastCopy = (backups: readonly StoredBackup[], file: string): string | undefined =>
   backups.findLast(({ files }) => files.has(file))?.name;
 
-const isCopy = (file: string): boolean => !file.includes('+') && !file.endsWith('.part');
+/** The backups on which the one with these files builds. */
+export const parentsIn = (files: Iterable<string>): readonly string[] =>
+  [...files]
+    .filter((file) => file.startsWith(PARENT_PREFIX))
+    .map((file) => file.slice(PARENT_PREFIX.length));
+
+export const isCopy = (file: string): boolean => !file.includes('+') && !file.endsWith('.part');
 
 /**
  * The backups to remove, the newest first, so that every backup that is left after a failure can be restored.
@@ -53,9 +59,7 @@ export function removableBackups(
   const newestFirst = backups.toReversed();
   for (const { name, files } of newestFirst) {
     if (!retained.has(name)) continue;
-    for (const file of files) {
-      if (file.startsWith(PARENT_PREFIX)) retained.add(file.slice(PARENT_PREFIX.length));
-    }
+    for (const parent of parentsIn(files)) retained.add(parent);
   }
   return newestFirst.map(({ name }) => name).filter((name) => !retained.has(name));
 }

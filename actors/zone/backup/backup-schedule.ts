@@ -4,11 +4,11 @@
 //   report     a second record with the outcome of the last attempts, written by the duty
 
 import { z } from 'zod';
-import { defineRecord, type RecordValue, type StoreView } from '../../../consensus/index.ts';
+import { defineRecord, type RecordValue } from '../../../consensus/index.ts';
 import { isObject } from '../../../runtime/index.ts';
 import type { RecordRule } from '../../objects/store/proposed-writes.ts';
 import type { BackupLabel } from './backup-file.ts';
-import { backupGapSchema, gapRemedy, gapText, isFault, lacksData } from './backup-gaps.ts';
+import { backupGapSchema } from './backup-gaps.ts';
 import { backupLock } from './backup-key.ts';
 
 export const BACKUP_DUTY = 'backup';
@@ -21,6 +21,9 @@ export const reportKey = `${PREFIX}report`;
 const LEAST_SECONDS = 300;
 const MOST_SECONDS = 31 * 86_400;
 const RETENTION_LIMIT = 500;
+/** The longest pause with `freeze`, unless the schedule has another. */
+export const FREEZE_SECONDS = 15;
+export const PAUSE_LIMIT_SECONDS = 600;
 
 export const backupSchedule = z.object({
   /** A directory, or `s3://BUCKET/PREFIX`. */
@@ -37,6 +40,11 @@ export const backupSchedule = z.object({
   volumes: z.boolean().optional(),
   /** Whether the containers that use a claim are frozen while it is read. */
   freeze: z.boolean().optional(),
+  /** If set, volumes are saved as changed blocks, and one that changes meanwhile is frozen for at most this long. */
+  maxPauseSeconds: z.number().min(0).max(PAUSE_LIMIT_SECONDS).optional(),
+  /** The zone in which a user has set the schedule, and all zones that have got it. */
+  origin: z.string().max(253).optional(),
+  zones: z.array(z.string().max(253)).max(256).optional(),
   /** The Secret with the bucket's credentials, as NAMESPACE/NAME. */
   secret: z
     .string()
@@ -61,6 +69,8 @@ const backupReportSchema = z.object({
   name: z.string().exactOptional(),
   /** The claims of which that backup has no consistent copy. Reports of 0.4.0 and earlier do not list them. */
   gaps: z.array(backupGapSchema).readonly().exactOptional(),
+  /** What else users should know about its claims, such as how long their pods were frozen. */
+  notes: z.array(z.string()).readonly().exactOptional(),
   /** Recorded before the backup is written, so that the duty's next holder can recognise the file if it exists. */
   making: madeBackupSchema.exactOptional(),
   /** Set while the last attempt failed. */
@@ -70,8 +80,6 @@ const backupReportSchema = z.object({
   by: z.string(),
 });
 export type BackupReport = RecordValue<typeof backupReportSchema>;
-
-type Records = Pick<StoreView, 'get'>;
 
 /** The limits of `backupSchedule` apply to requests only, so that a change to them invalidates no stored schedule. */
 const storedSchedule = backupSchedule.extend({
@@ -102,42 +110,6 @@ export function waitMs(
   const period = periodOf(rhythm, nowMs);
   if (report?.madeAtMs === undefined || periodOf(rhythm, report.madeAtMs) < period) return 0;
   return ((period + 1) * rhythm.everySeconds + rhythm.atSeconds) * 1_000 - nowMs;
-}
-
-/** A problem with scheduled backups that users must know about. */
-export interface BackupProblem {
-  /** Set when the last backup is older than it may be. */
-  readonly lateHours?: number;
-  readonly failure?: { readonly by: string; readonly why: string };
-  readonly gaps?: readonly {
-    readonly isFault: boolean;
-    readonly sentence: string;
-    readonly remedy: string;
-  }[];
-}
-
-/** How long a late backup may take to succeed before it is reported. */
-const GRACE_MS = 3_600_000;
-
-/** Undefined while all is well, or nothing is scheduled. */
-export function backupProblemOf(view: Records, nowMs: number): BackupProblem | undefined {
-  const schedule = scheduleRecord.read(view);
-  if (schedule === undefined) return undefined;
-  const report = backupReportRecord.read(view);
-  const ageMs = nowMs - (report?.madeAtMs ?? schedule.setAtMs);
-  const isLate = ageMs > schedule.everySeconds * 1_000 + GRACE_MS;
-  const { why, by = '' } = report ?? {};
-  const gaps = (report?.gaps ?? []).filter(lacksData).map((gap) => ({
-    isFault: isFault(gap),
-    sentence: `the last scheduled backup ${gapText(gap)}`,
-    remedy: gapRemedy(gap),
-  }));
-  if (!isLate && why === undefined && gaps.length === 0) return undefined;
-  return {
-    ...(gaps.length > 0 && { gaps }),
-    ...(isLate && { lateHours: Math.floor(ageMs / 3_600_000) }),
-    ...(why !== undefined && { failure: { by, why } }),
-  };
 }
 
 /** Names sort by age. */

@@ -6,9 +6,28 @@ import { qualifiedName } from '../../kinds/meta/meta.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { isRestorePending } from '../../objects/storage/pending-restore.ts';
 import { withTornCheck } from '../../objects/storage/torn-copy.ts';
-import { createParentSearch, markerFile, snapshotName } from './backup-chains.ts';
 import {
+  peekHeader,
+  summaryText,
+  withSummary,
+  type ChangesSummary,
+} from '../../objects/storage/change-stream.ts';
+import {
+  createParentSearch,
+  scheduleMarker,
+  snapshotName,
+  streamIdOf,
+  streamMarker,
+  writeMarker,
+  type FindParent,
+} from './backup-chains.ts';
+import { saveImages, type ImageBackup } from './image-backups.ts';
+import {
+  CHANGES_VERSION,
   claimFileName,
+  DONE_MARKER,
+  markerPrefixOf,
+  PARENT_PREFIX,
   inLargeChunks,
   SNAPSHOT_VERSION,
   TORN_PREFIX,
@@ -16,21 +35,25 @@ import {
   volumeFolder,
   writeBackup,
 } from './backup-file.ts';
-import type { BackupLabel, VolumeManifest } from './backup-file.ts';
-import type { BackupDestination } from './backup-destination.ts';
+import type { VolumeManifest } from './backup-file.ts';
 import type { BackupSchedule } from './backup-schedule.ts';
 import type { BackupGap } from './backup-gaps.ts';
 
+type Claim = Stored<'PersistentVolumeClaim'>;
+
 export interface ClaimReading {
-  readonly claim: Stored<'PersistentVolumeClaim'>;
+  readonly claim: Claim;
   /** Whether the containers that use the claim are frozen while it is read. */
   readonly freeze: boolean;
+  /** Asks for a change stream with these ids. */
+  readonly maxPauseSeconds: number | undefined;
+  readonly chain: { readonly id: string; readonly parent: string | undefined };
   /** Writes on behalf of the duty, which may create and delete pods. */
   readonly write: (write: ObjectWrite) => Promise<Result<unknown>>;
   readonly signal: AbortSignal;
 }
 
-/** A tar stream, which throws if it is incomplete. */
+/** A change stream or a tar archive, which throws if it is incomplete. */
 export type ReadClaim = (reading: ClaimReading) => AsyncIterable<Uint8Array>;
 
 /**
@@ -55,23 +78,28 @@ export interface ZonedClaim {
   readonly otherZone?: string | undefined;
 }
 
-export interface VolumeBackup extends Pick<ClaimReading, 'write' | 'signal'> {
-  /** The name of the backup, which is already at the destination. */
-  readonly name: string;
-  readonly label: BackupLabel;
-  readonly schedule: Pick<BackupSchedule, 'lock' | 'freeze' | 'everySeconds'>;
-  readonly destination: BackupDestination;
+export interface VolumeBackup extends ImageBackup, Pick<ClaimReading, 'write' | 'signal'> {
+  readonly schedule: Pick<
+    BackupSchedule,
+    'lock' | 'freeze' | 'maxPauseSeconds' | 'everySeconds' | 'zones'
+  >;
+  readonly newStreamId: () => string;
   readonly claims: readonly ZonedClaim[];
   readonly readClaim: ReadClaim;
   readonly snapshotsOf: SnapshotReader;
 }
 
+export interface SavedVolumes {
+  /** Those that another attempt would not close. */
+  readonly gaps: readonly BackupGap[];
+  readonly notes: readonly string[];
+}
+
 const NAMED_LIMIT = 3;
+const NOTES_LIMIT = 20;
 
 export const fileNameOf = ({ metadata }: ClaimReading['claim']): string =>
   claimFileName(metadata.namespace, metadata.name);
-
-const emptyFile = async function* (): AsyncGenerator<Uint8Array> {};
 
 /** Why the claim has no files that this zone could read. */
 function obstacleOf({ claim, otherZone }: ZonedClaim): BackupGap['reason'] | undefined {
@@ -82,17 +110,17 @@ function obstacleOf({ claim, otherZone }: ZonedClaim): BackupGap['reason'] | und
   return claim.status?.phase === 'Lost' ? 'lost' : 'unbound';
 }
 
-/**
- * Saves each claim that no earlier attempt has saved, and resolves with the gaps that another attempt would not close.
- * After trying all claims, throws if any of them failed.
- */
-export async function saveVolumes(backup: VolumeBackup): Promise<readonly BackupGap[]> {
+/** Saves each claim and image that no earlier attempt has saved. After trying all of them, throws if any has failed. */
+export async function saveVolumes(backup: VolumeBackup): Promise<SavedVolumes> {
   const { name, schedule, destination, claims, signal } = backup;
   const findParent = createParentSearch(destination, name, schedule.everySeconds);
   const listFiles = async (): Promise<ReadonlySet<string>> =>
     new Set(await destination.list(volumeFolder(name)));
   const savedBefore = await listFiles();
   const failures: string[] = [];
+  const summaries = new Map<string, ChangesSummary | undefined>();
+  const isMarked = schedule.maxPauseSeconds !== undefined || backup.images.length > 0;
+  if (isMarked) await writeMarker(backup, scheduleMarker(schedule));
   for (const zoned of claims) {
     const { claim } = zoned;
     const obstacle = obstacleOf(zoned);
@@ -104,19 +132,37 @@ export async function saveVolumes(backup: VolumeBackup): Promise<readonly Backup
       );
     } else if (obstacle === undefined) {
       signal.throwIfAborted();
-      await saveClaim(backup, zoned, findParent).catch((error: unknown) => {
-        failures.push(`${qualifiedName(claim)}: ${asSkeinError(error).message}`);
-      });
+      await saveClaim(backup, zoned, findParent).then(
+        (summary) => summaries.set(qualifiedName(claim), summary),
+        (error: unknown) =>
+          failures.push(`${qualifiedName(claim)}: ${asSkeinError(error).message}`),
+      );
     }
   }
+  failures.push(...(await saveImages(backup, savedBefore, findParent)));
   if (failures.length > 0) {
     const more = failures.length > NAMED_LIMIT ? `; and ${failures.length - NAMED_LIMIT} more` : '';
     throw new Error(
       `${name} lacks the data of ${failures.slice(0, NAMED_LIMIT).join('; ')}${more}`,
     );
   }
+  if (isMarked) await writeMarker(backup, DONE_MARKER);
   const files = await listFiles();
-  return claims.flatMap((zoned) => gapOf(zoned, files) ?? []);
+  const gaps = claims
+    .flatMap((zoned) => gapOf(zoned, files) ?? [])
+    .map((gap): BackupGap => {
+      const why = summaries.get(gap.claim)?.why;
+      const isCovered =
+        gap.reason === 'other-zone' && schedule.zones?.includes(gap.zone ?? '') === true;
+      return { ...gap, ...(why !== undefined && { why }), ...(isCovered && { isCovered }) };
+    });
+  const notes = [...summaries].flatMap(([claim, summary]) =>
+    summary !== undefined &&
+    (summary.pauseMs ?? summary.hasDump ?? summary.lacksAttributes) !== undefined
+      ? `Claim ${claim}: ${summaryText(summary)}.`
+      : [],
+  );
+  return { gaps, notes: notes.slice(0, NOTES_LIMIT) };
 }
 
 /** Judges by the files at the destination, which another peer's attempt may have written. */
@@ -129,40 +175,96 @@ function gapOf(zoned: ZonedClaim, files: ReadonlySet<string>): BackupGap | undef
   return { claim, reason, ...(otherZone !== undefined && { zone: otherZone }) };
 }
 
+/** Resolves with the summary of a change stream. */
 async function saveClaim(
-  { name, label, schedule, destination, readClaim, snapshotsOf, write, signal }: VolumeBackup,
+  backup: VolumeBackup,
   { claim, otherZone }: ZonedClaim,
-  findParent: (file: string) => Promise<string | undefined>,
-): Promise<void> {
-  const { lock, freeze = false } = schedule;
-  const { namespace, name: claimName } = claim.metadata;
-  const file = volumeFile(name, namespace, claimName);
-  const manifest: VolumeManifest = { namespace, claim: claimName };
-  const send = snapshotsOf(claim);
-  if (send === undefined) {
-    // An outdated volume must not become the claim's last good copy.
-    if (otherZone !== undefined) return;
-    // The marker comes before the end of the file, so that the file never exists without it.
-    const markTorn = (): Promise<void> =>
-      destination.write(`${volumeFolder(name)}/${TORN_PREFIX}${fileNameOf(claim)}`, emptyFile());
-    const files = inLargeChunks(
-      withTornCheck(readClaim({ claim, freeze, write, signal }), markTorn),
+  findParent: FindParent,
+): Promise<ChangesSummary | undefined> {
+  const send = backup.snapshotsOf(claim);
+  if (send !== undefined)
+    await saveSnapshot(backup, claim, send, (await findParent(fileNameOf(claim)))?.name);
+  // An outdated volume must not become the claim's last good copy.
+  else if (otherZone === undefined) return saveFiles(backup, claim, findParent);
+  return undefined;
+}
+
+/** Every marker comes before the end of the file, so that the file never exists without it. */
+async function saveFiles(
+  backup: VolumeBackup,
+  claim: Claim,
+  findParent: FindParent,
+): Promise<ChangesSummary | undefined> {
+  const { name, label, schedule, destination, readClaim, write, signal } = backup;
+  const { lock, freeze = false, maxPauseSeconds } = schedule;
+  const file = fileNameOf(claim);
+  const manifest: VolumeManifest = {
+    namespace: claim.metadata.namespace,
+    claim: claim.metadata.name,
+  };
+  const store = (
+    more: Partial<VolumeManifest>,
+    bytes: AsyncIterable<Uint8Array>,
+    version?: number,
+  ): Promise<void> =>
+    destination.write(
+      `${volumeFolder(name)}/${file}`,
+      writeBackup(label, lock, { ...manifest, ...more }, inLargeChunks(bytes), version),
     );
-    return destination.write(file, writeBackup(label, lock, manifest, files));
+  const parent = maxPauseSeconds === undefined ? undefined : await findParent(file);
+  const parentId =
+    parent?.files.has(scheduleMarker(schedule)) === true ? streamIdOf(parent, file) : undefined;
+  const chain = { id: backup.newStreamId(), parent: parentId };
+  const { header, bytes, close } = await peekHeader(
+    readClaim({ claim, freeze, maxPauseSeconds, chain, write, signal }),
+  );
+  let summary: ChangesSummary | undefined;
+  try {
+    if (header === undefined) {
+      await store(
+        {},
+        withTornCheck(bytes, () => writeMarker(backup, TORN_PREFIX + file)),
+      );
+      return undefined;
+    }
+    const changes = { parent: header.parent && parent!.name, usedBytes: header.usedBytes };
+    await writeMarker(backup, streamMarker(file, chain.id));
+    if (changes.parent !== undefined) await writeMarker(backup, PARENT_PREFIX + changes.parent);
+    const checked = withSummary(bytes, async (last) => {
+      summary = last;
+      const prefix = markerPrefixOf(last);
+      if (prefix !== undefined) await writeMarker(backup, prefix + file);
+    });
+    await store({ changes }, checked, CHANGES_VERSION);
+    return summary;
+  } finally {
+    await close();
   }
-  const parent = await findParent(fileNameOf(claim));
+}
+
+async function saveSnapshot(
+  backup: VolumeBackup,
+  claim: Claim,
+  send: SendSnapshot,
+  parent: string | undefined,
+): Promise<void> {
+  const { name, label, schedule, destination, signal } = backup;
+  const { namespace, name: claimName } = claim.metadata;
   const names = {
     name: snapshotName(schedule, name),
     parent: parent && snapshotName(schedule, parent),
   };
   await send({ ...names, signal }, async (stream, isIncremental) => {
-    const snapshot = isIncremental ? { parent: parent! } : {};
+    const manifest: VolumeManifest = {
+      namespace,
+      claim: claimName,
+      snapshot: isIncremental ? { parent: parent! } : {},
+    };
     // The marker comes first, so that the file never exists without it.
-    if (isIncremental) await destination.write(markerFile(name, parent!), emptyFile());
-    const chunks = inLargeChunks(stream);
+    if (isIncremental) await writeMarker(backup, PARENT_PREFIX + parent!);
     await destination.write(
-      file,
-      writeBackup(label, lock, { ...manifest, snapshot }, chunks, SNAPSHOT_VERSION),
+      volumeFile(name, namespace, claimName),
+      writeBackup(label, schedule.lock, manifest, inLargeChunks(stream), SNAPSHOT_VERSION),
     );
   });
 }

@@ -1,5 +1,6 @@
 // Applies `x-skein.survive` around a deployment, and says what each volume of a project would survive.
 
+import { extendSchedule } from '../../backups/backup-schedule.ts';
 import type { Gap, VolumeReport } from '../../../actors/index.ts';
 import {
   adoptGoal,
@@ -59,7 +60,7 @@ function survivalText(namespace: string, reports: readonly VolumeReport[]): stri
 export async function finishProtection(
   session: Session,
   { objects, terminal }: ProjectContext,
-  { namespace, survive, claims }: Application,
+  { namespace, survive, claims, zones }: Application,
   timeoutMs: number,
 ): Promise<void> {
   if (survive !== undefined) {
@@ -75,6 +76,7 @@ export async function finishProtection(
     if (protection.survival.isMet) return;
     throw refused(`The services run, but x-skein.survive is not met.`);
   }
+  if (zones.length > 0) await extendSchedule({ ...session, client: objects.client, terminal });
   const reports =
     claims.length === 0
       ? []

@@ -66,6 +66,12 @@ const SECTIONS = {
     pull_secret: name.optional(),
     machine: name.optional(),
     mounts: mounts.optional(),
+    before_backup: z
+      .union(
+        [z.string().min(1), z.array(z.string()).min(1)],
+        'must be a shell command, or a list of arguments',
+      )
+      .optional(),
   }),
   volume: z.strictObject(CLAIM),
 } as const;

@@ -2,7 +2,7 @@
 
 import type { DeploymentStrategy } from 'kubernetes-types/apps/v1.d.ts';
 import type { PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
-import { MAY_COMPLETE } from '../../../actors/index.ts';
+import { hookAnnotation, MAY_COMPLETE } from '../../../actors/index.ts';
 import type { KeyPath } from '../project.ts';
 import type { ClaimMount, KubeObject, ServiceContext } from './context.ts';
 import { EXTENSION } from './extension.ts';
@@ -60,6 +60,18 @@ function annotationsOf(
       return ANNOTATION_KEY.test(key);
     }),
   );
+}
+
+/** A dump takes much longer than the default timeout of a hook. */
+function backupHook({
+  extension: { before_backup: given },
+}: ServiceContext): Record<string, string> {
+  if (given === undefined) return {};
+  const command = typeof given === 'string' ? ['sh', '-c', given] : given;
+  return {
+    [hookAnnotation('pre', 'command')]: JSON.stringify(command),
+    [hookAnnotation('pre', 'timeout')]: '1h',
+  };
 }
 
 /** Two versions must not write to one volume, or listen on the same port of a machine. */
@@ -139,6 +151,7 @@ export function workloadOf(
     ...annotationsOf(context, service.annotations, ['annotations']),
     ...(!isOneShot(context) && !context.isAsIn030 && behaviourOf(context)),
     ...deviceAnnotations(context),
+    ...backupHook(context),
     ...(loadedDigest !== undefined && { 'skein.dev/compose-image-digest': loadedDigest }),
   };
   const podLabels = { ...matchLabels, ...networkLabels(context) };

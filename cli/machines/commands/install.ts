@@ -4,7 +4,7 @@ import type { Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { assertServices } from '../service/systemd.ts';
 import { installSyntax } from '../service/service-flags.ts';
-import { withRestoration } from '../../storage/restore-flags.ts';
+import { withRestoration } from '../../backups/restore-flags.ts';
 import { parseInstallation } from '../service/install-flags.ts';
 import { install } from '../service/installation.ts';
 

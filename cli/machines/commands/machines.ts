@@ -7,6 +7,8 @@ import { openSession, type Session } from '../../client/session.ts';
 import { parsePassedFlags } from '../service/service-flags.ts';
 import { removeMachines } from '../removing.ts';
 import { rebootMachines } from '../rebooting.ts';
+import { confirmLoss, openLostCluster } from '../../backups/lost-cluster.ts';
+import { restoreFlags } from '../../backups/restore-flags.ts';
 import { addMachines } from '../adding.ts';
 import { secondsFlag } from '../../shell/argument-checks.ts';
 
@@ -37,6 +39,7 @@ const add: Command = {
       value: 'FILE',
       help: 'the cluster to add to; a file that does not exist gets a new cluster’s login',
     },
+    ...restoreFlags,
     context: { ...peerFlags['context']! },
     peer: { ...peerFlags['peer']! },
   },
@@ -45,6 +48,7 @@ const add: Command = {
     'skein machines add root@m1 root@m2 root@m3',
     'skein machines add admin@m4 -- --label disk=ssd',
     'skein machines add --zone london root@l1',
+    'skein machines add root@n1 root@n2 --restore s3://backups/skein',
   ],
   run: async (invocation) => {
     const { args, terminal, report } = invocation;
@@ -56,6 +60,11 @@ const add: Command = {
       );
     if (passed.text('name') !== undefined && args.positionals.length > 1)
       throw wrongUsage('--name is for one machine.');
+    const location = args.text('restore');
+    const stray = ['at', 'passphrase-file'].find((flag) => args.text(flag) !== undefined);
+    if (location === undefined && stray !== undefined)
+      throw wrongUsage(`--${stray} needs --restore.`);
+    const backup = location === undefined ? undefined : await openLostCluster(invocation, location);
     // Here --zone may name a zone that does not exist yet.
     let opened: Session | undefined;
     const text = (name: string): string | undefined =>
@@ -71,6 +80,7 @@ const add: Command = {
         kubeconfig:
           args.text('kubeconfig') ?? (terminal.environment['SKEIN_KUBECONFIG'] || undefined),
         openCluster: async () => (opened ??= await openSession({ text }, terminal)),
+        restoration: backup && { backup, confirm: () => confirmLoss(invocation, backup) },
         report,
       }),
     ).finally(() => opened?.close());

@@ -6,7 +6,7 @@ import type { Command, Invocation } from '../../shell/command.ts';
 import type { FlagDefinitions } from '../../shell/flags.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { hostFlags, hostOptions } from '../host/host-flags.ts';
-import { restoreFlags, withRestoration } from '../../storage/restore-flags.ts';
+import { restoreFlags, withRestoration } from '../../backups/restore-flags.ts';
 import { SERVICE_VARIABLE } from '../service/unit.ts';
 import { runPeer } from '../host/foreground-peer.ts';
 

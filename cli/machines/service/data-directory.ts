@@ -12,11 +12,13 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { dataEntries, type HostOptions } from '../../../actors/index.ts';
+import { STAGED_BACKUP } from '../../backups/restore-flags.ts';
 
 /**
  * Files that hold a secret until the peer is a member, so that the secret appears in no systemd unit or process list.
  */
 const SECRETS = { 'token-file': 'join-token', 'passphrase-file': 'backup-passphrase' } as const;
+const FIRST_START_FILES: readonly string[] = [...Object.values(SECRETS), STAGED_BACKUP];
 const SET_ASIDE = 'set-aside-';
 
 /** Stores the secrets, and returns the flags with which the peer joins or restores its cluster. */
@@ -41,14 +43,16 @@ export function firstStartFlags(options: HostOptions): readonly string[] {
 }
 
 export function forgetSecrets(dataDirectory: string): void {
-  for (const name of Object.values(SECRETS)) rmSync(join(dataDirectory, name), { force: true });
+  for (const name of FIRST_START_FILES)
+    rmSync(join(dataDirectory, name), { recursive: true, force: true });
 }
 
 /** The paths of all files that Skein has put into the data directory. */
 export function ownPaths(dataDirectory: string): readonly string[] {
   const names = existsSync(dataDirectory) ? readdirSync(dataDirectory) : [];
-  const secrets: readonly string[] = Object.values(SECRETS);
-  const ofService = names.filter((name) => secrets.includes(name) || name.startsWith(SET_ASIDE));
+  const ofService = names.filter(
+    (name) => FIRST_START_FILES.includes(name) || name.startsWith(SET_ASIDE),
+  );
   return [...dataEntries(names), ...ofService].map((name) => join(dataDirectory, name));
 }
 

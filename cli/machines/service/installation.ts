@@ -1,6 +1,7 @@
 // Installs or changes the service: checks the request, prepares the machine, starts the peer and probes it.
 
-import { existsSync, mkdirSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
+import type { RestoringOptions } from '../../backups/restore-flags.ts';
 import {
   describeAddresses,
   inspectMachine,
@@ -21,13 +22,13 @@ import { ENVIRONMENT_FILE, saveProxyVariables } from './service-environment.ts';
 import { STATIC_PODS } from './service-flags.ts';
 import { commandText } from './unit.ts';
 import { findingLine } from '../../health/diagnosis.ts';
-import { fillPendingClaims } from '../../storage/pending-claims.ts';
+import { fillPendingClaims } from '../../backups/pending-claims.ts';
 
 const NO_PEER: StoredPeer = { id: undefined, choice: undefined, state: 'new' };
 const STATUS_HINT = '`systemctl status skein` and `journalctl -u skein` show the service.\n';
 
 export interface InstallationRequest extends DataRequest {
-  readonly options: HostOptions;
+  readonly options: RestoringOptions;
   /** Whether the service exists already. */
   readonly isService: boolean;
   /** The flags for every start of the service. */
@@ -41,7 +42,7 @@ export interface InstallationRequest extends DataRequest {
 }
 
 /** Adds the backup and its passphrase to the options, if the user has named one. */
-type WithRestoration = (options: HostOptions) => Promise<HostOptions>;
+type WithRestoration = (options: HostOptions) => Promise<RestoringOptions>;
 
 interface Installation extends InstallationRequest {
   readonly replacesData: boolean;
@@ -151,10 +152,10 @@ export async function install(
   );
   terminal.out(await describeAddresses(options));
   if (membership.isWitness !== true) await probeNode(membership.name, dataDirectory, terminal);
-  const { file, passphrase } = options.restore ?? {};
-  if (file !== undefined && passphrase !== undefined && existsSync(`${file}.volumes`)) {
+  const { backup } = options;
+  if (backup !== undefined) {
     await withOwnPeer(dataDirectory, terminal, ({ client }) =>
-      fillPendingClaims({ client, terminal }, file, passphrase),
+      fillPendingClaims({ client, terminal }, backup),
     );
   }
   terminal.out(STATUS_HINT);

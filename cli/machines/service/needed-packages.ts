@@ -82,6 +82,11 @@ export const VOLUME_PACKAGES: readonly NeededPackage[] = [
     consequence: 'volumes cannot move to or from this machine',
   },
   {
+    name: 'attr',
+    provides: ['getfattr'],
+    consequence: 'backups of its volumes lack extended attributes and ACLs',
+  },
+  {
     name: 'btrfs-progs',
     otherNames: { zypper: 'btrfsprogs' },
     provides: ['mkfs.btrfs'],

@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { wrongUsage } from '../../shell/failure.ts';
 import type { Arguments, FlagDefinitions } from '../../shell/flags.ts';
 import { hostFlags } from '../host/host-flags.ts';
-import { restoreFlags } from '../../storage/restore-flags.ts';
+import { restoreFlags } from '../../backups/restore-flags.ts';
 import type { Command } from '../../shell/command.ts';
 import type { ServiceChanges } from './installation-plan.ts';
 import { parseArguments } from '../../shell/arguments.ts';
@@ -58,7 +58,7 @@ export function parsePassedFlags(
 }
 
 /** The flags that apply only to the first start, which joins or restores a cluster. */
-const FIRST_START = ['join', 'token', 'token-file', 'restore', 'passphrase-file', 'yes'];
+const FIRST_START = ['join', 'token', 'token-file', 'restore', 'at', 'passphrase-file', 'yes'];
 const LASTING = Object.keys(hostFlags).filter((name) => !FIRST_START.includes(name));
 const PATHS = [
   'data',

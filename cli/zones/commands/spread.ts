@@ -1,5 +1,6 @@
 // `skein spread`: spreads a namespace over several zones, and shows the result.
 
+import { extendSchedule } from '../../backups/backup-schedule.ts';
 import { PLACEMENT_FIELDS } from '../../../actors/index.ts';
 import { leaveDataFlag } from '../../images/image-handover.ts';
 import type { Command } from '../../shell/command.ts';
@@ -35,22 +36,20 @@ export const spreadCommand: Command = {
   examples: ['skein spread shop', 'skein spread shop --over office,paris --prefer even'],
   run: async ({ args, terminal, session }) => {
     const namespace = onlyArgument(args, 'Specify one namespace.');
-    const { client } = await session();
-    const outcome = await spreadNamespace(
-      { client, terminal },
-      {
-        namespace,
-        zones: args
-          .text('over')
-          ?.split(',')
-          .map((zone) => zone.trim()),
-        prefer: args.text('prefer'),
-        settings: Object.fromEntries(SETTINGS.map(({ field, name }) => [field, args.text(name)])),
-        adopts: args.isSet('adopt') === true,
-        leavesData: args.isSet('leave-data') === true,
-        bindsAdministrators: args.isSet('no-admins') !== true,
-      },
-    );
+    const context = { ...(await session()), terminal };
+    const outcome = await spreadNamespace(context, {
+      namespace,
+      zones: args
+        .text('over')
+        ?.split(',')
+        .map((zone) => zone.trim()),
+      prefer: args.text('prefer'),
+      settings: Object.fromEntries(SETTINGS.map(({ field, name }) => [field, args.text(name)])),
+      adopts: args.isSet('adopt') === true,
+      leavesData: args.isSet('leave-data') === true,
+      bindsAdministrators: args.isSet('no-admins') !== true,
+    });
     printSpread(terminal, outcome);
+    await extendSchedule(context);
   },
 };

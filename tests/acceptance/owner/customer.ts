@@ -34,6 +34,7 @@ export function startCustomer(
   /** An order's id is the time at which it was sent. The value is the time of its confirmation. */
   let orders = new Map<number, number>();
   let orderCount = 0;
+  let isRecording = true;
   let isServing = false;
   let lastMachine: InstalledMachine | undefined;
   /** The database process whose orders have been compared. */
@@ -75,7 +76,7 @@ export function startCustomer(
   world.every(ORDER_INTERVAL_SECONDS, async () => {
     const id = Date.now();
     if (machinesOf('db').length === 0 || (await query(`order?${id}`)) === undefined) return;
-    orders.set(id, Date.now());
+    if (isRecording) orders.set(id, Date.now());
     orderCount++;
   });
   // One request may fail while a replica stops.
@@ -98,6 +99,8 @@ export function startCustomer(
       },
       writes: () => [...orders.keys()],
       keepOnly: (ids) => (orders = new Map(ids.map((id) => [id, orders.get(id) ?? id]))),
+      recordWrites: (isOn) => (isRecording = isOn),
+      has: async (id) => (await query('orders'))?.includes(String(id)) === true,
     },
     services: {
       machinesOf,

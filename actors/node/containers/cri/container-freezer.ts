@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';
 import { SkeinError } from '../../../../runtime/index.ts';
+import type { ContainerDriver } from '../driver/container-driver.ts';
 import { containedProcesses } from './fence/pod-processes.ts';
 
 const ROOT = '/sys/fs/cgroup';
@@ -23,7 +24,7 @@ trap 'for file; do echo "$off" >"$file"; done' EXIT; trap 'exit 1' HUP INT TERM
 for file; do echo "$on" >"$file" || exit; done
 timeout "$seconds" cat`;
 
-export interface Freeze {
+interface Freeze {
   /** Throws if the containers were already thawed because the timeout expired. */
   readonly thaw: () => Promise<void>;
 }
@@ -39,7 +40,7 @@ async function cgroupOf(id: string, isUnified: boolean): Promise<string> {
 }
 
 /** Resolves when no process of these containers runs any more. */
-export async function freezeContainers(ids: readonly string[], timeoutMs: number): Promise<Freeze> {
+async function freezeContainers(ids: readonly string[], timeoutMs: number): Promise<Freeze> {
   const isUnified = existsSync(`${ROOT}/cgroup.controllers`);
   const { file, on, off, state } = isUnified ? V2 : V1;
   const cgroups = await Promise.all(ids.map((id) => cgroupOf(id, isUnified)));
@@ -74,6 +75,44 @@ export async function freezeContainers(ids: readonly string[], timeoutMs: number
         'timeout',
         `reading the volume took longer than the freeze timeout of ${seconds} s`,
       );
+    },
+  };
+}
+
+/** One freeze runs at a time, because the end of another would thaw its containers unnoticed. */
+export function createContainerFreezer(): Required<
+  Pick<ContainerDriver, 'freeze' | 'watchFreezes'>
+> {
+  let frozen: readonly string[] = [];
+  let lastThaw: Promise<void> = Promise.resolve();
+  const watches = new Set<{ readonly id: string; wasFrozen: boolean }>();
+  return {
+    freeze: async (ids, timeoutMs) => {
+      const turn = lastThaw;
+      let endTurn = (): void => undefined;
+      lastThaw = new Promise((resolve) => (endTurn = resolve));
+      await turn;
+      frozen = ids;
+      for (const watch of watches) watch.wasFrozen ||= ids.includes(watch.id);
+      const release = (): void => {
+        frozen = [];
+        endTurn();
+      };
+      try {
+        const { thaw } = await freezeContainers(ids, timeoutMs);
+        return { thaw: () => thaw().finally(release) };
+      } catch (error) {
+        release();
+        throw error;
+      }
+    },
+    watchFreezes: (id) => {
+      const watch = { id, wasFrozen: frozen.includes(id) };
+      watches.add(watch);
+      return () => {
+        watches.delete(watch);
+        return watch.wasFrozen;
+      };
     },
   };
 }

@@ -14,7 +14,7 @@ import { handOverTo, logNameText } from '../../../objects/logs/log-inbox.ts';
 import type { LogInbox, LogName } from '../../../objects/logs/log-inbox.ts';
 import type { DisposeFile } from '../../../objects/logs/rotated-files.ts';
 import { createBuiltInImporter } from './built-in-image.ts';
-import { freezeContainers } from './container-freezer.ts';
+import { createContainerFreezer } from './container-freezer.ts';
 import { createContainerdClient } from './containerd-client.ts';
 import { createContainerdContent } from './containerd-content.ts';
 import { createCriClient, CALL_TIMEOUT_MS, type CriClient } from './cri-client.ts';
@@ -234,7 +234,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
         ? streams.connect(held.id, port)
         : notHere(`running pod ${uid}`);
     },
-    freeze: freezeContainers,
+    ...createContainerFreezer(),
     usage: () => readUsage(client, owner),
     networkUsage: createPodTrafficReader(client, table),
     diskUsage: async (uid) => {

@@ -205,6 +205,8 @@ export interface ContainerDriver {
     ids: readonly string[],
     timeoutMs: number,
   ) => Promise<{ readonly thaw: () => Promise<void> }>;
+  /** Returns a function that ends the watch, and says whether the container was frozen at any time during it. */
+  readonly watchFreezes?: (id: string) => () => boolean;
   /** The resource usage of all running containers. */
   readonly usage: () => Promise<readonly ContainerUsage[]>;
   /** The traffic of the pods that have a network of their own. Absent if no pod has one. */

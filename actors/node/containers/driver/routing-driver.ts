@@ -65,6 +65,7 @@ export function createRoutingDriver(
     attach: (id, stdin) => owner((driver) => driver.attach(id, stdin)),
     ...(engine.connect === undefined ? {} : { connect: engine.connect }),
     ...(engine.freeze === undefined ? {} : { freeze: engine.freeze }),
+    ...(engine.watchFreezes === undefined ? {} : { watchFreezes: engine.watchFreezes }),
     ...(engine.networkUsage === undefined ? {} : { networkUsage: engine.networkUsage }),
     usage: async () => (await Promise.all([processes.usage(), engine.usage()])).flat(),
     diskUsage: async (podUid) => {

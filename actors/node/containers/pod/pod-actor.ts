@@ -273,7 +273,7 @@ function runProbe(
   action: Extract<PodAction, { type: 'probe' }>,
   ctx: ActorContext,
 ): void {
-  const { pod, lifecycle, prober } = state;
+  const { pod, lifecycle, prober, driver } = state;
   const { name, kind, id } = action;
   const spec = specOf(pod, name);
   const probe = spec?.[`${kind}Probe`];
@@ -283,7 +283,14 @@ function runProbe(
   const target = probeTarget(probe, spec, id, lifecycle.sandbox.sandbox);
   if (!target.ok) return ctx.self.tell(probed({ unknown: target.error.message }));
   ctx.run(
-    (signal) => prober.probe(target.value, signal),
+    async (signal): Promise<ProbeOutcome> => {
+      const endWatch = driver.watchFreezes?.(id);
+      const outcome = await prober.probe(target.value, signal);
+      const wasFrozen = endWatch?.() === true;
+      return wasFrozen && typeof outcome === 'string'
+        ? { unknown: 'the container was frozen for a backup' }
+        : outcome;
+    },
     (outcome) => probed(outcome.ok ? outcome.value : { unknown: outcome.error.message }),
   );
 }

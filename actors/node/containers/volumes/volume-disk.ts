@@ -5,7 +5,7 @@ import type { VolumeTrash } from '../../../objects/storage/volume-trash.ts';
 import type { ClaimPlan } from './claim-plan.ts';
 import type { EmptyPlan } from './empty-plan.ts';
 import type { HostPathType } from './host-path-type.ts';
-import type { VolumeArchives } from './volume-archives.ts';
+import type { BlockArchives, VolumeArchives } from './volume-archives.ts';
 
 /** A file with its content, after tokens were signed. */
 export interface WrittenFile {
@@ -101,6 +101,8 @@ export interface VolumeDisk {
   readonly undeleteClaim: (id: string, volume: string) => Promise<Result<void>>;
   readonly trash: VolumeTrash;
   readonly archives: VolumeArchives;
+  /** Undefined except on Linux. */
+  readonly blocks?: BlockArchives | undefined;
   /** Removes empty directories except those in `wanted`. */
   readonly removeEmptyClaims: (wanted: ReadonlySet<string>) => Promise<Result<void>>;
   /** The total space for claims on this machine. */

@@ -1,4 +1,4 @@
-// Finds scheduled backups that fail, are too old, or lack a consistent copy of a claim.
+// Finds scheduled backups that fail, are too old, lack a consistent copy of a claim, or have not passed their verification.
 
 import type { Check } from '../examination.ts';
 
@@ -35,4 +35,14 @@ const failureCheck: Check = ({ backup }) => {
   ];
 };
 
-export const backupCheck: Check = (...facts) => [...failureCheck(...facts), ...gapCheck(...facts)];
+const otherCheck: Check = ({ backup }) =>
+  (backup?.others ?? []).map(({ isFault, sentence, remedy }) => ({
+    check: 'backups',
+    severity: isFault ? 'fault' : 'note',
+    peers: [],
+    sentence,
+    remedy,
+  }));
+
+export const backupCheck: Check = (...facts) =>
+  [failureCheck, gapCheck, otherCheck].flatMap((check) => check(...facts));

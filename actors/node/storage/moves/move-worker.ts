@@ -173,6 +173,7 @@ interface Task {
 }
 
 function taskOf(deps: MoveDependencies, key: string, move: VolumeMove): Task | undefined {
+  if (move.restore !== undefined) return undefined;
   const progress = progressRecords.at(key).read(deps.store.view);
   const state = progress?.id === move.id ? progress.state : undefined;
   const names = move.claims.map(({ name }) => name);

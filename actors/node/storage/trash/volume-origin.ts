@@ -2,6 +2,7 @@
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { isTemporary } from '../../../kinds/meta/temporary-objects.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { charterOf, spreadOf } from '../../../objects/federation/charter.ts';
 import { CLAIM_ZONES } from '../../../objects/federation/claim-zones.ts';
@@ -38,7 +39,7 @@ function detailsOf(claim: Stored<'PersistentVolumeClaim'>): NonNullable<VolumeOr
     createdMs: parseTimestamp(creationTimestamp) ?? 0,
     labels,
     annotations: Object.fromEntries(lasting),
-    isEphemeral: isEphemeral(claim),
+    isEphemeral: isEphemeral(claim) || isTemporary(claim),
   };
 }
 

@@ -7,27 +7,40 @@ import { parseObject } from '../../../objects/store/object-codec.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { charterKey, charterOf, ownZone, ownZoneKey } from '../../../objects/federation/charter.ts';
 import {
+  CHANGES_VERSION,
   inLargeChunks,
   openBackup,
   readLabel,
   writeBackup,
 } from '../../../zone/backup/backup-file.ts';
-import type { BackupLabel, OpenBackup, VolumeManifest } from '../../../zone/backup/backup-file.ts';
+import type {
+  BackupLabel,
+  FileSource,
+  OpenBackup,
+  VolumeManifest,
+} from '../../../zone/backup/backup-file.ts';
 import type { BackupLock } from '../../../zone/backup/backup-key.ts';
 import { openedText } from '../../../objects/store/sealing/sealing-store.ts';
 import type { SecretKey } from '../../../objects/store/sealing/secret-cipher.ts';
 import { secretKeysIn, type BackupManifest } from '../../../resources/backup/backup-source.ts';
 import { asNew, inOrder, isRestored } from './restored-objects.ts';
 
+/** A path on this machine, or in another source. */
+export type BackupFile = string | { readonly source: FileSource; readonly path: string };
+
+const locate = (file: BackupFile): readonly [FileSource, string] =>
+  typeof file === 'string' ? [nodeDisk(), file] : [file.source, file.path];
+
 /** Errors: not-found, invalid (no backup), unsupported (a newer one), corrupt. */
-export const readBackupLabel = (path: string): Promise<BackupLabel> => readLabel(nodeDisk(), path);
+export const readBackupLabel = (file: BackupFile): Promise<BackupLabel> =>
+  readLabel(...locate(file));
 
 /**
  * Reads the whole file, to verify that it decrypts and is complete. Errors: those of `readBackupLabel`, and
  * unauthorized for a wrong passphrase.
  */
-export async function checkBackup(path: string, passphrase: string): Promise<BackupManifest> {
-  const { manifest, state, close } = await openBackup<BackupManifest>(nodeDisk(), path, passphrase);
+export async function checkBackup(file: BackupFile, passphrase: string): Promise<BackupManifest> {
+  const { manifest, state, close } = await openBackup<BackupManifest>(...locate(file), passphrase);
   try {
     for await (const chunk of state) void chunk;
   } finally {
@@ -40,39 +53,63 @@ export async function checkBackup(path: string, passphrase: string): Promise<Bac
   return { ...manifest, peers };
 }
 
-/**
- * The spread namespaces for which the zone was the home zone at the time of the backup. Errors: those of `checkBackup`.
- */
-export async function homeNamespacesIn(
-  path: string,
+export interface BackedUpFederation {
+  readonly spread: readonly string[];
+  /** The spread namespaces for which the zone was the home zone. */
+  readonly home: readonly string[];
+  readonly otherZones: readonly string[];
+}
+
+/** Errors: those of `checkBackup`. */
+export async function federationIn(
+  file: BackupFile,
   passphrase: string,
-): Promise<readonly string[]> {
-  const { state, close } = await openBackup<BackupManifest>(nodeDisk(), path, passphrase);
+): Promise<BackedUpFederation> {
+  const { state, close } = await openBackup<BackupManifest>(...locate(file), passphrase);
   try {
     const values = await readValues(state, (key) => key === charterKey || key === ownZoneKey);
     const records = { get: (key: string) => values.find((kv) => kv.key === key) };
-    return Object.entries(charterOf(records)?.namespaces ?? {})
-      .filter(([, { home }]) => home === ownZone(records))
-      .map(([namespace]) => namespace);
+    const { namespaces = {}, zones = {} } = charterOf(records) ?? {};
+    const spread = Object.keys(namespaces);
+    return {
+      spread,
+      home: spread.filter((namespace) => namespaces[namespace]!.home === ownZone(records)),
+      otherZones: Object.keys(zones).filter((zone) => zone !== ownZone(records)),
+    };
   } finally {
     await close();
   }
 }
 
-/** The data of a claim has the same format as a backup, with an archive of its files in place of the cluster's state. */
+/** @public Programs beside a built checkout of 0.4.0 can import it. */
+export const homeNamespacesIn = async (
+  file: BackupFile,
+  passphrase: string,
+): Promise<readonly string[]> => (await federationIn(file, passphrase)).home;
+
+/** The data of a claim or a blob has the same format as a backup, with its files in place of the cluster's state. */
 export const sealVolume = (
   { label, lock }: { readonly label: BackupLabel; readonly lock: BackupLock },
-  manifest: VolumeManifest,
+  manifest: VolumeManifest | { readonly digest: string },
   files: AsyncIterable<Uint8Array>,
-): AsyncGenerator<Uint8Array> => writeBackup(label, lock, manifest, inLargeChunks(files));
+): AsyncGenerator<Uint8Array> =>
+  writeBackup(
+    label,
+    lock,
+    manifest,
+    inLargeChunks(files),
+    'changes' in manifest ? CHANGES_VERSION : undefined,
+  );
 
 /** Errors: those of `checkBackup`. */
-export const openVolume = (path: string, passphrase: string): Promise<OpenBackup<VolumeManifest>> =>
-  openBackup<VolumeManifest>(nodeDisk(), path, passphrase);
+export const openVolume = (
+  file: BackupFile,
+  passphrase: string,
+): Promise<OpenBackup<VolumeManifest>> => openBackup<VolumeManifest>(...locate(file), passphrase);
 
 /** Reads the whole file, to verify that it decrypts and is complete. */
-export async function checkVolume(path: string, passphrase: string): Promise<void> {
-  const { state, close } = await openVolume(path, passphrase);
+export async function checkVolume(file: BackupFile, passphrase: string): Promise<void> {
+  const { state, close } = await openVolume(file, passphrase);
   try {
     for await (const chunk of state) void chunk;
   } finally {
@@ -91,11 +128,11 @@ export interface BackupChoice {
  * controller creates are left out. Errors: those of `checkBackup`.
  */
 export async function objectsIn(
-  path: string,
+  file: BackupFile,
   passphrase: string,
   choice: BackupChoice,
 ): Promise<readonly KubernetesObject[]> {
-  const { manifest, state, close } = await openBackup<BackupManifest>(nodeDisk(), path, passphrase);
+  const { manifest, state, close } = await openBackup<BackupManifest>(...locate(file), passphrase);
   const keys = new Map(secretKeysIn(manifest).map((key) => [key.id, key]));
   const find = (id: string): SecretKey | undefined => keys.get(id);
   try {

@@ -7,6 +7,7 @@ import { controllerOf } from '../../../kinds/meta/meta.ts';
 import type { KindId, KubernetesObject, ObjectKey, Stored } from '../../../kinds/kinds.ts';
 import { isMirror } from '../../../kinds/pod/mirror-pod.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
+import { isBackedUp } from '../../../zone/backup/backup-contents.ts';
 import { unbound } from '../../../objects/storage/volume-claims.ts';
 
 /** Kinds that are never restored: controllers create them, or they describe the past. */
@@ -27,11 +28,12 @@ export interface BackedUpObject {
   readonly object: KubernetesObject;
 }
 
-/** Whether the object is restored with its namespace: not if a controller creates it, or if it was being deleted. */
+/** Whether the object is restored with its namespace: not if a controller or a command has created it, or if it was being deleted. */
 export const isRestored = ({ key, object }: BackedUpObject): boolean =>
   !NEVER.has(key.kind) &&
   controllerOf(object) === undefined &&
   !isEnding(object) &&
+  isBackedUp(object) &&
   !(key.kind === 'Pod' && isMirror(object as Stored<'Pod'>));
 
 const rankOf = ({ key }: BackedUpObject): number => {

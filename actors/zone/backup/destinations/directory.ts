@@ -4,11 +4,12 @@ import { createWriteStream, existsSync } from 'node:fs';
 import { mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { nodeDisk } from '../../../../consensus/index.ts';
 import { replaceFile } from '../../../../runtime/index.ts';
 import { volumeFolder } from '../backup-file.ts';
-import type { BackupDestination } from '../backup-destination.ts';
+import type { ReadableDestination } from '../backup-destination.ts';
 
-export function directoryDestination(directory: string, signal: AbortSignal): BackupDestination {
+export function directoryDestination(directory: string, signal: AbortSignal): ReadableDestination {
   /** The directory is never created here: a missing one may be a disk that is not mounted. */
   const assertThere = async (): Promise<void> => {
     const found = await stat(directory).catch(() => undefined);
@@ -33,6 +34,7 @@ export function directoryDestination(directory: string, signal: AbortSignal): Ba
       const path = join(directory, folder);
       return existsSync(path) ? readdir(path) : [];
     },
+    open: (name) => nodeDisk().open(join(directory, name), 'read'),
     remove: async (name) => {
       await rm(join(directory, volumeFolder(name)), { recursive: true, force: true });
       await rm(join(directory, name));

@@ -4,13 +4,18 @@
 //   up to one part: PUT          more: begin --> PUT each part --> complete, or abort
 
 import type { Environment } from '../../../../runtime/index.ts';
-import { volumeFolder } from '../backup-file.ts';
-import type { BackupDestination, BucketAccess } from '../backup-destination.ts';
+import { volumeFolder, type ReadableFile } from '../backup-file.ts';
+import type {
+  BackupDestination,
+  BucketAccess,
+  ReadableDestination,
+} from '../backup-destination.ts';
 import { createS3Request, type S3Request } from './s3-request.ts';
 import { xmlText, xmlTexts } from './xml-text.ts';
 
 /** The exact size of every part but the last. S3 requires a minimum size, and Cloudflare R2 equal sizes. */
 const PART_BYTES = 8 << 20;
+const FIRST_RANGE_BYTES = 64 << 10;
 
 /** `to` is `s3://BUCKET/PREFIX`. As in other S3 clients, the prefix is literal text, and not part of a URL. */
 export function bucketDestination(
@@ -18,7 +23,7 @@ export function bucketDestination(
   access: BucketAccess,
   env: Environment,
   signal: AbortSignal,
-): BackupDestination {
+): ReadableDestination {
   const [bucket = '', ...folders] = to.slice('s3://'.length).replace(/\/$/, '').split('/');
   if (folders.some((name) => name === '.' || name === '..')) {
     throw new Error(`${to} has a folder named . or ..: give the prefix without them`);
@@ -40,6 +45,7 @@ export function bucketDestination(
   return {
     write: (name, bytes) => upload(ask, prefix + name, bytes),
     list,
+    open: (name) => openObject(ask, prefix + name),
     remove: async (name) => {
       const volumes = volumeFolder(name);
       for (const file of await list(volumes)) await ask('DELETE', `${prefix}${volumes}/${file}`);
@@ -54,6 +60,33 @@ export function bucketDestination(
         if (uploadId !== undefined) await ask('DELETE', key, { uploadId });
       }
     },
+  };
+}
+
+/** Reads by ranges, each of which is retried. They grow, since most files are opened only for their header. */
+async function openObject(ask: S3Request, key: string): Promise<ReadableFile> {
+  let rangeBytes = FIRST_RANGE_BYTES;
+  let start = 0;
+  const first = await ask('GET', key, {}, undefined, { offset: 0, length: rangeBytes });
+  let cached = first.body;
+  return {
+    read: async (offset, length) => {
+      const end = Math.min(offset + length, first.totalBytes);
+      if (offset < start || offset > start + cached.length)
+        [start, cached] = [offset, Buffer.alloc(0)];
+      while (start + cached.length < end) {
+        rangeBytes = Math.min(PART_BYTES, 4 * rangeBytes);
+        const { body, etag } = await ask('GET', key, {}, undefined, {
+          offset: start + cached.length,
+          length: rangeBytes,
+        });
+        if (etag !== first.etag || body.length === 0)
+          throw new Error(`${key} has changed while it was read`);
+        [start, cached] = [offset, Buffer.concat([cached.subarray(offset - start), body])];
+      }
+      return cached.subarray(offset - start, Math.max(offset, end) - start);
+    },
+    close: () => Promise.resolve(),
   };
 }
 

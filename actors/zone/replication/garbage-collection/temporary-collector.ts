@@ -1,7 +1,7 @@
-// Deletes the temporary pods and Leases whose command has stopped renewing them. What such a Lease owns goes with it.
+// Deletes the temporary pods, Leases and namespaces whose command has stopped renewing them, with what they own.
 
 import type { Stored } from '../../../kinds/kinds.ts';
-import { parseTimestamp } from '../../../kinds/meta/meta.ts';
+import { parseTimestamp, timestamp } from '../../../kinds/meta/meta.ts';
 import { isTemporary, LIFETIME_ANNOTATION } from '../../../kinds/meta/temporary-objects.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
@@ -18,7 +18,7 @@ import {
 } from '../../duties/controller.ts';
 
 /** NaN for an object that does not expire. */
-function expiryMsOf(object: Stored<'Pod' | 'Lease'> | undefined): number {
+function expiryMsOf(object: Stored<'Pod' | 'Lease' | 'Namespace'> | undefined): number {
   if (object === undefined || !isTemporary(object) || isEnding(object)) return NaN;
   const { creationTimestamp, annotations } = object.metadata;
   const [seconds] = /^\d+$/.exec(annotations?.[LIFETIME_ANNOTATION] ?? '') ?? [];
@@ -29,11 +29,20 @@ export function collectTemporary(view: ObjectView, key: string, { nowMs }: Momen
   const { namespace, name } = parseWorkKey(key);
   const pod = view.get('Pod', namespace, name);
   const lease = view.get('Lease', namespace, name);
+  const whole = view.get('Namespace', namespace, name);
   const writes: ObjectWrite[] = [];
   if (pod !== undefined && expiryMsOf(pod) <= nowMs) writes.push(podDeletion(pod, nowMs));
   if (lease !== undefined && expiryMsOf(lease) <= nowMs)
     writes.push({ type: 'delete', kind: 'Lease', object: lease });
-  const waits = [pod, lease]
+  if (whole !== undefined && expiryMsOf(whole) <= nowMs) {
+    const metadata = { ...whole.metadata, deletionTimestamp: timestamp(nowMs) };
+    writes.push({
+      type: 'update',
+      kind: 'Namespace',
+      object: { ...whole, metadata, status: { ...whole.status, phase: 'Terminating' } },
+    });
+  }
+  const waits = [pod, lease, whole]
     .map((object) => expiryMsOf(object) - nowMs)
     .filter((waitMs) => waitMs > 0);
   if (writes.length + waits.length === 0) return NO_PLAN;
@@ -41,14 +50,15 @@ export function collectTemporary(view: ObjectView, key: string, { nowMs }: Momen
 }
 
 const temporaryKeys = (view: ObjectView): readonly string[] =>
-  [...view.podsMarked('temporary'), ...view.list('Lease').filter(isTemporary)].map(({ metadata }) =>
-    workKey(metadata.namespace, metadata.name),
-  );
+  [
+    ...view.podsMarked('temporary'),
+    ...[...view.list('Lease'), ...view.list('Namespace')].filter(isTemporary),
+  ].map(({ metadata }) => workKey(metadata.namespace ?? '', metadata.name));
 
 const temporaryCollector: Controller = {
   name: 'temporary-collector',
-  writes: { Pod: ['delete'], Lease: ['delete'] },
-  kinds: ['Pod', 'Lease'],
+  writes: { Pod: ['delete'], Lease: ['delete'], Namespace: ['update'] },
+  kinds: ['Pod', 'Lease', 'Namespace'],
   keysOf: ({ key, object }) =>
     object !== undefined && isTemporary(object) ? [workKey(key.namespace, key.name)] : [],
   allKeys: temporaryKeys,
@@ -61,7 +71,7 @@ export const temporaryCollectorDuty = (objects: Objects): DutyDefinition => ({
   need: {
     exists: () => temporaryKeys(objects.view).length > 0,
     watch: (changed) =>
-      objects.view.watch(['Pod', 'Lease'], ({ object }) => {
+      objects.view.watch(['Pod', 'Lease', 'Namespace'], ({ object }) => {
         if (object !== undefined && isTemporary(object)) changed();
       }),
   },

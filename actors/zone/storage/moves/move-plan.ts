@@ -48,6 +48,8 @@ const STOPPED_TIMEOUT_MS = 30_000;
 const RESTART_TIMEOUT_MS = 300_000;
 /** If no pod has a node this long after the switch, the claims get their old volumes back. */
 const SCHEDULING_TIMEOUT_MS = 60_000;
+/** Outlasts the restart of a zone's only voter. */
+const UPLOAD_TIMEOUT_MS = 180_000;
 /** How long the result of a move can be read. */
 const RESULT_TTL_MS = 3_600_000;
 const CHECK_INTERVAL_MS = 5_000;
@@ -77,10 +79,11 @@ function ensureHolders(facts: MoveFacts, ends: readonly MoveEnd[]): Step | undef
 
 function measure(facts: MoveFacts, old: readonly BoundPair[]): Step {
   const { move, progress } = facts;
-  if (progress?.usedBytes === undefined)
+  const usedBytes = move.restore === undefined ? progress?.usedBytes : [move.restore.usedBytes];
+  if (usedBytes === undefined)
     return ensureHolders(facts, ['source']) ?? wait(facts, copyProblem(facts), RUNNING_TIMEOUT_MS);
   const claims = old.map(({ claim }, index) =>
-    targetClaim(move, claim, move.claims[index]!.className, progress.usedBytes![index] ?? 0),
+    targetClaim(move, claim, move.claims[index]!.className, usedBytes[index] ?? 0),
   );
   return create({ ...facts, move: enter(facts, 'copying') }, claims);
 }
@@ -111,11 +114,15 @@ function copy(facts: MoveFacts, old: readonly BoundPair[]): Step {
       ),
     );
   if (deleted !== undefined) return abandon(facts, `the claim ${deleted} was deleted`);
-  const created = ensureHolders(facts, ['source', 'target']);
+  const { restore } = move;
+  const isCopied = restore === undefined ? progress?.state === 'copied' : restore.isFilled === true;
+  if (restore !== undefined && !isCopied && nowMs - restore.renewedMs > UPLOAD_TIMEOUT_MS)
+    return abandon(facts, 'the command that restores it has ended');
+  const created = ensureHolders(facts, restore === undefined ? ['source', 'target'] : ['target']);
   if (created !== undefined) return created;
   const next = pairsOf(facts, 'new');
   const problem = copyProblem(facts);
-  if (problem !== undefined || next === undefined || progress?.state !== 'copied') {
+  if (problem !== undefined || next === undefined || !isCopied) {
     // The target was fit when the move began, so it lacks the space for the measured size.
     const isRefused = !isScheduled(holderOf(facts, 'target')!);
     return wait(facts, problem, isRefused ? STOPPED_TIMEOUT_MS : RUNNING_TIMEOUT_MS);
@@ -154,7 +161,7 @@ function stop(facts: MoveFacts): Step {
 }
 
 function finish(facts: MoveFacts): Step {
-  if (facts.progress?.state === 'verified')
+  if (facts.progress?.state === 'verified' || facts.move.restore !== undefined)
     return { move: enter(facts, 'switching'), writes: holderDeletions(facts) };
   const isHeld = holdersOf(facts).filter((pod) => !isEnding(pod)).length === 2;
   return isHeld

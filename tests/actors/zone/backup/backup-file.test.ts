@@ -92,10 +92,10 @@ describe('the file of a backup', () => {
 
   it('refuses a file that is not a backup, has a later version, or is missing', async () => {
     const later = Buffer.from(file);
-    later.writeUInt32LE(3, 8);
+    later.writeUInt32LE(4, 8);
     const read = (bytes: Uint8Array) => readLabel(holding(bytes), PATH);
     await assert.rejects(read(Buffer.from('apiVersion: v1')), refusal('invalid', 'not a backup'));
-    await assert.rejects(read(later), refusal('unsupported', 'version 3', 'newer'));
+    await assert.rejects(read(later), refusal('unsupported', 'version 4', 'newer'));
     await assert.rejects(readLabel(holding(file), 'other'), refusal('not-found', 'other'));
   });
 });

@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { withExpected, type BackupGap } from '../../../../actors/zone/backup/backup-gaps.ts';
+import { backupProblemOf } from '../../../../actors/zone/backup/backup-findings.ts';
 import {
   fileName,
   reportKey,
   scheduleKey,
-  backupProblemOf,
   backupsOf,
   waitMs,
 } from '../../../../actors/zone/backup/backup-schedule.ts';
@@ -47,11 +47,16 @@ describe('the schedule of backups', () => {
         const value = values[key];
         return value === undefined ? undefined : ({ value: JSON.stringify(value) } as never);
       };
-      return backupProblemOf({ get }, nowMs);
+      const {
+        gaps = [],
+        others: _others,
+        ...problem
+      } = backupProblemOf({ get: () => undefined, list: () => [] }, { get }, nowMs);
+      return { ...problem, ...(gaps.length > 0 && { gaps }) };
     };
-    assert.equal(told(undefined, at('05T00:10')), undefined);
+    assert.deepEqual(told(undefined, at('05T00:10')), {});
     assert.deepEqual(told(undefined, at('06T02:00')), { lateHours: 26 });
-    assert.equal(told(made(at('05T03:00')), at('06T03:30')), undefined);
+    assert.deepEqual(told(made(at('05T03:00')), at('06T03:30')), {});
     assert.deepEqual(told(made(at('05T03:00')), at('06T04:30')), { lateHours: 25 });
     const failed = { ...made(at('05T03:00')), failedAtMs: at('05T04:00'), why: 'no room' };
     assert.deepEqual(told(failed, at('05T04:01')), { failure: { by: 'one', why: 'no room' } });
@@ -64,5 +69,6 @@ describe('the schedule of backups', () => {
     assert.deepEqual(faultsOf(withExpected([moved], fromTheStart)), [false]);
     assert.deepEqual(faultsOf(withExpected([{ ...moved, reason: 'torn' }], undefined)), [true]);
     assert.equal(faultsOf([{ ...moved, reason: 'unbound' }]), undefined);
+    assert.equal(faultsOf([{ ...moved, isCovered: true }]), undefined);
   });
 });

@@ -43,6 +43,9 @@ async function check(destination: BackupDestination): Promise<void> {
         );
         held = request.name;
       },
+      images: [],
+      readBlob: async function* () {},
+      newStreamId: () => '',
       write: () => Promise.resolve(ok(undefined)),
       signal,
     });

@@ -9,7 +9,11 @@ import { lockFor, withPendingRestore } from '../../../../actors/index.ts';
 import { TORN_MARK } from '../../../../actors/objects/storage/torn-copy.ts';
 import type { BackupDestination } from '../../../../actors/zone/backup/backup-destination.ts';
 import { openBackupDestination } from '../../../../actors/zone/backup/destinations/open-destination.ts';
-import { saveVolumes, type VolumeBackup } from '../../../../actors/zone/backup/volume-backups.ts';
+import {
+  saveVolumes,
+  type SavedVolumes,
+  type VolumeBackup,
+} from '../../../../actors/zone/backup/volume-backups.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { startBucketServer } from './bucket-server.ts';
 
@@ -22,7 +26,7 @@ const claim = (name: string, phase = 'Bound') => ({
 async function check(destination: BackupDestination): Promise<void> {
   const read: string[] = [];
   const schedule = { lock: await lockFor('a passphrase for tests'), everySeconds: 3_600 };
-  const save = (claims: readonly object[], broken = ''): Promise<unknown> =>
+  const save = (claims: readonly object[], broken = ''): Promise<SavedVolumes> =>
     saveVolumes({
       name: 'one.backup',
       label: { cluster: 'c', zone: 'z', createdAt: '', revision: 1 },
@@ -36,6 +40,9 @@ async function check(destination: BackupDestination): Promise<void> {
         if (metadata?.name === broken) throw new Error('its node is down');
       },
       snapshotsOf: () => undefined,
+      images: [],
+      readBlob: async function* () {},
+      newStreamId: () => '',
       write: () => Promise.resolve(ok(undefined)),
       signal,
     });
@@ -47,7 +54,7 @@ async function check(destination: BackupDestination): Promise<void> {
   assert.deepEqual(read, ['a', 'b', 'a']);
   assert.deepEqual(await destination.list('one.backup.volumes'), ['shop.a', 'shop.b']);
   await assert.rejects(save([withPendingRestore(claim('c'))]), /shop\/c: the claim is waiting/);
-  assert.deepEqual(await save([...claims, claim('busy'), claim('gone', 'Lost')]), [
+  assert.deepEqual((await save([...claims, claim('busy'), claim('gone', 'Lost')])).gaps, [
     { claim: 'shop/unbound', reason: 'unbound' },
     { claim: 'shop/busy', reason: 'torn' },
     { claim: 'shop/gone', reason: 'lost' },

@@ -16,12 +16,17 @@ export interface Database<M = Machine> {
   readonly writes: () => readonly number[];
   /** The owner gives up all other writes, as by a restore. */
   readonly keepOnly: (writes: readonly number[]) => void;
+  /** While this is off, new writes are given up too. */
+  readonly recordWrites: (isOn: boolean) => void;
+  /** Whether the running database has this write. */
+  readonly has: (write: number) => Promise<boolean>;
 }
 
 export function watchDatabase(world: OwnerWorld, machines: InstalledMachines): Database {
   const losses = collectLossReports(world);
   let acknowledged: readonly number[] = [];
   let writeCount = 0;
+  let isRecording = true;
   let lastMachine: Machine | undefined;
 
   const checkLoss = async ({ zone, member }: Machine, lost: readonly number[]): Promise<void> => {
@@ -44,7 +49,7 @@ export function watchDatabase(world: OwnerWorld, machines: InstalledMachines): D
     const value = world.clock.wallMs();
     for (const { machine, path } of writers()) {
       if (!machines.of(machine.member).files.append(path, value)) continue;
-      acknowledged = [...acknowledged, value];
+      if (isRecording) acknowledged = [...acknowledged, value];
       writeCount++;
     }
   });
@@ -59,5 +64,7 @@ export function watchDatabase(world: OwnerWorld, machines: InstalledMachines): D
     writesWithin,
     writes: () => acknowledged,
     keepOnly: (writes) => (acknowledged = writes),
+    recordWrites: (isOn) => (isRecording = isOn),
+    has: async (write) => writers().some(({ machine, path }) => machines.of(machine.member).files.read(path)?.includes(write)),
   };
 }

@@ -8,8 +8,8 @@ type Among = <T>(...items: readonly T[]) => T;
 
 interface StepKind {
   readonly weight: number;
-  /** Steps that follow each other. */
-  readonly make: (among: Among) => readonly string[];
+  /** Steps that follow each other. A choice by `variant` changes no other step of a seed. */
+  readonly make: (among: Among, variant: Among) => readonly string[];
 }
 
 const LENGTH = 5;
@@ -32,7 +32,7 @@ const OPERATIONS: readonly StepKind[] = [
   { weight: 1, make: () => ['protect machine'] },
   { weight: 2, make: (among) => [`move-volume ${among('first', 'second', 'last')}`] },
   { weight: 1, make: () => ['backup'] },
-  { weight: 2, make: () => ['backup', 'restore'] },
+  { weight: 2, make: (_among, variant) => ['backup', variant('restore', 'replace')] },
   { weight: 1, make: (among) => [`restart ${among('db', 'web')}`] },
   { weight: 1, make: (among) => [among('down', 'down undeploy')] },
   { weight: 1, make: () => ['erase'] },
@@ -92,6 +92,7 @@ const WRITE_COUNTS: Readonly<Record<string, number>> = {
   remove: 8,
   down: 8,
   erase: 5,
+  replace: 7,
 };
 
 const OPERATION_STEP = /^(?!wait|look|doctor|off|crash|stop-peer|refuse-reboots).*[^&]$/;
@@ -107,6 +108,8 @@ function vary(random: Random, among: Among, text: string): readonly string[] {
 export function generateProjectSequence(seed: number): Sequence {
   const random = createSeededRandom(`project ${seed}`);
   const among: Among = (...items) => items[random.integer(items.length)]!;
+  const variants = createSeededRandom(`variants ${seed}`);
+  const variant: Among = (...items) => items[variants.integer(items.length)]!;
   const apps = ['agent', 'budget', 'single'].filter(() => random.integer(4) === 0);
   const growth = pickWeighted(random, GROWTHS).steps;
   if (random.integer(2) === 0) apps.push('declared');
@@ -124,7 +127,7 @@ export function generateProjectSequence(seed: number): Sequence {
   ];
   for (let count = 0; count < LENGTH; count++) {
     const isFault = random.float() < faultShare;
-    const made = pickWeighted(random, isFault ? faults : operations).make(among);
+    const made = pickWeighted(random, isFault ? faults : operations).make(among, variant);
     texts.push(...made.flatMap((text) => varied(text, variedShare)));
     texts.push(
       ...(isFault

@@ -18,6 +18,7 @@ const SEQUENCES = [
   'erase CUT',
   'backup CUT; restore',
   'backup; restore CUT',
+  'backup; replace CUT',
   'upgrade CUT',
   'add aws 1; wait 20; remove db CUT',
   'add aws 1; wait 20; drain web CUT',

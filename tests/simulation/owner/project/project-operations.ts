@@ -159,7 +159,7 @@ const backUp: PlanOperation = (owner) => {
   const writes = database.writes();
   writeFileSync(join(home, 'passphrase'), 'a passphrase of some length');
   return {
-    line: `backup ${BACKUP} --volumes --freeze ${PASSPHRASE_FLAG}`,
+    line: `backup ${BACKUP} --volumes ${PASSPHRASE_FLAG}`,
     isPossible: () => isDatabaseFree(owner),
     brokenPromise: async () =>
       existsSync(join(home, `${BACKUP}.volumes`, `${NAMESPACE}.${CLAIM}`))
@@ -209,6 +209,37 @@ const restore: PlanOperation = (owner) => {
     isPossible: () => owner.cordoned.size === 0,
     finish: async () => {
       if (!(await skein('compose start db')).isDone) owner.remedies.add('compose start db');
+      project.isStopped = false;
+    },
+  };
+};
+
+/** Puts the claim back while the database runs. Its writes meanwhile are given up, whichever volume it ends with. */
+const replace: PlanOperation = (owner) => {
+  const { project, database } = owner;
+  const { savedWrites } = project;
+  if (savedWrites === undefined || !mayStop(owner) || !hasRoomForClaim(owner)) return undefined;
+  project.isStopped = true;
+  let isPrepared = false;
+  let unsavedWrite: number | undefined;
+  return {
+    line: `restore ${BACKUP} pvc/${CLAIM} --replace ${IN_NAMESPACE} ${PASSPHRASE_FLAG}`,
+    prepare: async () => {
+      if (isPrepared) return true;
+      isPrepared = true;
+      if (await database.writesWithin(START_SECONDS)) unsavedWrite = database.writes().at(-1);
+      database.recordWrites(false);
+      database.keepOnly(savedWrites);
+      return true;
+    },
+    isPossible: () => owner.cordoned.size === 0,
+    brokenPromise: async () => {
+      if (!(await database.writesWithin(START_SECONDS))) return 'the database does not run';
+      const isOld = unsavedWrite !== undefined && (await database.has(unsavedWrite));
+      return isOld ? 'the database still has its old data' : undefined;
+    },
+    finish: () => {
+      database.recordWrites(true);
       project.isStopped = false;
     },
   };
@@ -277,6 +308,7 @@ export const PROJECT_OPERATIONS: Readonly<Record<string, PlanOperation>> = {
   move: moveToZone,
   backup: backUp,
   restore,
+  replace,
   restart,
   down: takeDown,
   erase,

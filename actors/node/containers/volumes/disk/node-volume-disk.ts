@@ -41,6 +41,7 @@ import {
 } from './pod-directories.ts';
 import { createTrashDirectory, TRASH_NAME } from './trash-directory.ts';
 import { createHash } from 'node:crypto';
+import { blockArchives } from '../blocks/block-archives.ts';
 import { tarArchives } from './volume-archive.ts';
 
 export interface NodeVolumeDiskOptions {
@@ -267,6 +268,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
       inTurn(volume, () => trash.take(id, volume, join(claims, basename(volume)))),
     trash: trash.port,
     archives: tarArchives,
+    blocks: blockArchives(join(directory, 'backup-indexes')),
     removeEmptyClaims: (wanted) =>
       attempt(async () => {
         for (const name of await readdir(claims).catch(() => [])) {

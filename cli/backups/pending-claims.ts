@@ -1,9 +1,11 @@
-// Fills the claims that wait for their data after `--restore` bootstrapped a lost cluster again.
+// Loads the images and fills the claims that wait for their data after `--restore` bootstrapped a lost cluster again.
 
 import { asFailure, EXIT, refused } from '../shell/failure.ts';
-import { fileOf, fillClaim, hasData } from './claim-data.ts';
-import { podsWith } from './claim-holder.ts';
-import { isPodActive, podProblem, type NamedClaim } from './claim-pods.ts';
+import { imagesIn, loadImages } from './backup-images.ts';
+import { fillClaim } from './claim-filling.ts';
+import { claimFileOf, copyOf, restoreArgumentsOf, type Backup } from './opened-backup.ts';
+import { podsWith } from '../storage/claim-holder.ts';
+import { isPodActive, podProblem, type NamedClaim } from '../storage/claim-pods.ts';
 import type { OperationContext } from '../client/session.ts';
 import { isRestorePending, type Stored } from '../../actors/index.ts';
 import { waitFor } from '../client/waiting.ts';
@@ -16,10 +18,10 @@ const ORDERED_POD_TIMEOUT_MS = 30_000;
 /** Returns the exit code. A claim that fails keeps waiting, and does not block the other claims. */
 export async function fillPendingClaims(
   context: OperationContext,
-  backup: string,
-  passphrase: string,
+  backup: Backup,
 ): Promise<number> {
   const { client, terminal } = context;
+  await loadImages(context, backup, imagesIn(backup), false);
   const claims = await client.api.persistentVolumeClaims('').list();
   const pending = claims.filter(isRestorePending);
   if (pending.length === 0) terminal.out('No claim is waiting for its data.\n');
@@ -28,9 +30,10 @@ export async function fillPendingClaims(
     const { namespace, name } = metadata;
     const claim = { namespace, name, volumeName: spec?.volumeName };
     try {
-      if (!hasData(backup, claim)) throw refused(`there is no file ${fileOf(backup, claim)}`);
+      if (copyOf(backup, claim) === undefined)
+        throw refused(`there is no file ${claimFileOf(backup, claim).path}`);
       await awaitPlacement(context, claim);
-      const createdAt = await fillClaim(context, backup, claim, passphrase);
+      const createdAt = await fillClaim(context, backup, claim);
       terminal.out(`Claim ${namespace}/${name} has its data as of ${createdAt}.\n`);
     } catch (error) {
       if (terminal.interrupted.aborted) throw error;
@@ -39,7 +42,7 @@ export async function fillPendingClaims(
     }
   }
   if (exitCode !== EXIT.done) {
-    terminal.err(`Fix that, then run: skein restore ${backup} --volumes\n`);
+    terminal.err(`Fix that, then run: skein restore ${restoreArgumentsOf(backup)} --volumes\n`);
   }
   return exitCode;
 }

@@ -1,6 +1,5 @@
 // A backup may have the data of a StatefulSet's claim without its object, which exists only where the pod has run.
 
-import { existsSync, readdirSync } from 'node:fs';
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { ApiObject } from '../client/watch.ts';
 
@@ -40,11 +39,10 @@ function claimsOfTemplates(
  * earlier backup, so it counts only if its claim is `named`.
  */
 export function withTemplateClaims(
-  backup: string,
+  files: readonly string[],
   objects: readonly ApiObject[],
   named: readonly string[] = [],
 ): readonly ApiObject[] {
-  const files = existsSync(`${backup}.volumes`) ? readdirSync(`${backup}.volumes`) : [];
   const isAbsent = ({ metadata }: ApiObject): boolean =>
     !objects.some(
       (one) => one.kind === 'PersistentVolumeClaim' && one.metadata?.name === metadata?.name,

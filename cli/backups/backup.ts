@@ -5,14 +5,15 @@
 import { createWriteStream, existsSync } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import type { OperationContext } from '../client/session.ts';
+import { saveImages } from './backup-images.ts';
 import {
   type SaveOptions,
   type UnsavedClaims,
   boundClaims,
   remoteClaims,
   saveClaims,
-} from './claim-data.ts';
-import type { StorageContext } from './storage-context.ts';
+} from './claim-saving.ts';
+import type { StorageContext } from '../storage/storage-context.ts';
 import { asFailure, refused, unreachablePeer } from '../shell/failure.ts';
 import { replaceFile } from '../../runtime/index.ts';
 import { readBackupLabel, checkBackup } from '../../actors/index.ts';
@@ -63,12 +64,14 @@ export async function writeBackup(
   }
 }
 
-/** Saves the data of all claims beside a backup that has been written. */
+/** Saves the data of all claims and the images of workloads beside a backup that has been written. */
 export async function backUpVolumes(
   context: StorageContext,
   options: SaveOptions,
-): Promise<UnsavedClaims> {
+): Promise<UnsavedClaims & { readonly failedImages: readonly string[] }> {
   const bound = await boundClaims(context.client);
   const remote = await remoteClaims(context.client, bound);
-  return saveClaims(context, [...bound, ...remote], options);
+  const unsaved = await saveClaims(context, [...bound, ...remote], options);
+  const { images = [] } = await checkBackup(options.backup, options.seal.passphrase);
+  return { ...unsaved, failedImages: await saveImages(context, images, options) };
 }

@@ -2,6 +2,7 @@
 
 import { refused } from '../shell/failure.ts';
 import type { ApiObject } from '../client/watch.ts';
+import type { Backup } from './opened-backup.ts';
 import { withTemplateClaims } from './template-claims.ts';
 import { objectsIn } from '../../actors/index.ts';
 
@@ -11,11 +12,7 @@ export interface NamedObject {
 }
 
 export interface BackupSelection {
-  /** The path of the file. */
-  readonly backup: string;
-  /** The file's name in messages. */
-  readonly shown: string;
-  readonly passphrase: string;
+  readonly backup: Backup;
   readonly namespace: string;
   /** Undefined for the whole namespace. */
   readonly named: readonly NamedObject[] | undefined;
@@ -33,21 +30,20 @@ const absentFrom = (
 /** Refuses if a named object is not in the backup. */
 export async function readBackupObjects({
   backup,
-  shown,
-  passphrase,
   namespace,
   named,
 }: BackupSelection): Promise<readonly ApiObject[]> {
+  const { file, passphrase, copies, folder } = backup;
   const wholeNamespace = async (claims?: readonly string[]): Promise<readonly ApiObject[]> =>
     withTemplateClaims(
-      backup,
-      await objectsIn(backup, passphrase, { namespace, named: undefined }),
+      [...copies.keys()],
+      await objectsIn(file, passphrase, { namespace, named: undefined }),
       claims,
     );
   let objects =
     named === undefined
       ? await wholeNamespace()
-      : await objectsIn(backup, passphrase, { namespace, named });
+      : await objectsIn(file, passphrase, { namespace, named });
   const absentClaims = absentFrom(objects, named).filter(
     ({ kind }) => kind === 'PersistentVolumeClaim',
   );
@@ -59,7 +55,11 @@ export async function readBackupObjects({
   const missing = absentFrom(objects, named).map(({ kind, name }) => `${kind} ${name}`);
   if (objects.length === 0 || missing.length > 0) {
     const what = named === undefined ? 'anything' : missing.join(', ');
-    throw refused(`${shown} does not have ${what} in namespace ${namespace}. Nothing was changed.`);
+    const earlier =
+      folder.named === undefined ? ' --list shows the earlier backups, and --at chooses one.' : '';
+    throw refused(
+      `${file.path} does not have ${what} in namespace ${namespace}. Nothing was changed.${earlier}`,
+    );
   }
   return objects;
 }

@@ -1,19 +1,20 @@
 // Restores objects from a backup into a running cluster, and fills each claim before the workloads that follow it.
 
 import { type Resource, fullName } from '../client/resources.ts';
-import { hasData, fileOf, fillClaim, warnIfTorn } from './claim-data.ts';
+import { fillClaim } from './claim-filling.ts';
+import { replaceClaim } from './claim-replacement.ts';
+import { claimFileOf, copyOf, copyWarnings, goodCopyText, type Backup } from './opened-backup.ts';
 import type { ApiObject } from '../client/watch.ts';
 import type { Client } from '../client/client.ts';
 import { CommandFailure, EXIT, asFailure, refused } from '../shell/failure.ts';
-import type { NamedClaim } from './claim-pods.ts';
-import { type StorageContext, UNDO_TIMEOUT_MS } from './storage-context.ts';
+import type { NamedClaim } from '../storage/claim-pods.ts';
+import { type StorageContext, UNDO_TIMEOUT_MS } from '../storage/storage-context.ts';
 import { claimsBeside } from './claim-groups.ts';
 import type { OperationContext } from '../client/session.ts';
 import { cleanUp, waitFor } from '../client/waiting.ts';
-import { clientForClaim } from './volume-reports.ts';
-import { goodCopyText } from './claim-copies.ts';
-import { inZoneOfClaim } from './claim-zone.ts';
-import { podsWith } from './claim-holder.ts';
+import { clientForClaim } from '../storage/volume-reports.ts';
+import { inZoneOfClaim } from '../storage/claim-zone.ts';
+import { podsWith } from '../storage/claim-holder.ts';
 import { withPendingRestore, isRestorePending, isTemporary } from '../../actors/index.ts';
 import { collectionOf } from '../client/any-kind.ts';
 
@@ -23,9 +24,11 @@ const DELETION_TIMEOUT_MS = 15_000;
 const HELPER_TIMEOUT_MS = 60_000;
 
 export interface RestoreOptions {
-  /** The path of the backup's file. */
-  readonly backup: string;
-  readonly passphrase: string;
+  readonly backup: Backup;
+  /** The namespace in the backup, if the objects are copies for another one. */
+  readonly from?: string | undefined;
+  /** Gives existing claims new volumes with the backup's data. */
+  readonly replaces?: boolean;
   readonly isDryRun: boolean;
   /** Also overwrites existing objects. */
   readonly overwrites: boolean;
@@ -38,7 +41,7 @@ export async function restoreObjects(
   options: RestoreOptions,
 ): Promise<readonly CommandFailure[]> {
   const { client, terminal } = context;
-  const { backup, passphrase, isDryRun } = options;
+  const { backup, from, isDryRun } = options;
   const known = await context.resources();
   const failures: CommandFailure[] = [];
   const filled = new Set<string>();
@@ -46,9 +49,15 @@ export async function restoreObjects(
     const { apiVersion = '', kind = '' } = object;
     const resource = known.ofKind(apiVersion, kind) ?? known.named(kind);
     const name = fullName(resource, object.metadata?.name ?? '');
-    const claim = claimWithData(backup, object);
+    const claim = claimWithData(options, object);
     let outcome: string;
     try {
+      if (
+        options.replaces === true &&
+        kind === 'PersistentVolumeClaim' &&
+        (await tryToReplace(context, object, name, options))
+      )
+        continue;
       outcome =
         claim === undefined
           ? await restoreObject(context, resource, object, options, false)
@@ -56,7 +65,7 @@ export async function restoreObjects(
       terminal.out(`${name} ${outcome}${isDryRun ? ' (dry run)' : ''}\n`);
     } catch (error) {
       const failure = asFailure(error);
-      if (failure.exitCode === EXIT.unreachable) throw failure;
+      if (failure.exitCode === EXIT.unreachable || terminal.interrupted.aborted) throw failure;
       // A workload would start on an empty volume, once something else creates the claim.
       if (claim !== undefined && !isDryRun && !(await isLive(client, claim)))
         throw new CommandFailure(
@@ -69,7 +78,7 @@ export async function restoreObjects(
     }
     if (claim === undefined || outcome === LEFT) continue;
     if (isDryRun) {
-      warnIfTorn(terminal, backup, claim);
+      terminal.err(copyWarnings(backup, savedAs(claim, from)));
       continue;
     }
 
@@ -80,17 +89,14 @@ export async function restoreObjects(
       const { spec } = await there.client.api
         .persistentVolumeClaims(claim.namespace)
         .get(claim.name);
-      return fillClaim(
-        there,
-        backup,
-        { ...claim, companions, volumeName: spec?.volumeName },
-        passphrase,
-      );
+      return fillClaim(there, backup, { ...claim, from, companions, volumeName: spec?.volumeName });
     }).catch(async (error: unknown) => {
       // The command ends, because workloads that are restored after a claim would start with missing or partial data.
       const { message, exitCode } = asFailure(error);
       const state = isNew ? await deleteUnfilled(client, claim) : 'It may hold partial data.';
-      const remedy = `To restore without this data, move ${fileOf(backup, claim)} away.`;
+      if (from !== undefined)
+        throw new CommandFailure(exitCode, `${name} did not get its data: ${message}`);
+      const remedy = `To restore without this data, move ${claimFileOf(backup, claim).path} away.`;
       throw new CommandFailure(
         exitCode,
         `${name} did not get its data: ${message}\nNothing after it was restored. ${state}\n${remedy}`,
@@ -99,16 +105,54 @@ export async function restoreObjects(
     filled.add(claim.name);
     terminal.out(`${name} has its data as of ${createdAt}\n`);
   }
-  const withoutData = objects.filter((object) => claimWithData(backup, object) === undefined);
-  terminal.err(await emptyClaims(backup, withoutData));
+  const withoutData = objects.filter((object) => claimWithData(options, object) === undefined);
+  terminal.err(emptyClaims(options, withoutData));
   return failures;
 }
 
+const savedAs = ({ namespace, name }: NamedClaim, from: string | undefined): NamedClaim => ({
+  namespace: from ?? namespace,
+  name,
+});
+
+/** False if the claim has no data to replace, and is restored like any other. */
+async function tryToReplace(
+  context: StorageContext,
+  object: ApiObject,
+  shown: string,
+  { backup, isDryRun }: RestoreOptions,
+): Promise<boolean> {
+  const { namespace = '', name = '' } = object.metadata ?? {};
+  const claim = { namespace, name };
+  return inZoneOfClaim(context, claim, false, async (there) => {
+    const found = await there.client.api
+      .persistentVolumeClaims(namespace)
+      .find(name, { isOfOwnZone: true });
+    if (
+      found === undefined ||
+      found.metadata.deletionTimestamp !== undefined ||
+      isRestorePending(found)
+    )
+      return false;
+    if (copyOf(backup, claim) === undefined)
+      throw refused(
+        `the backup has no data of it, so it was left unchanged.${goodCopyText(backup, claim)}`,
+      );
+    context.terminal.out(`${shown} ${await replaceClaim(there, backup, claim, isDryRun)}\n`);
+    return true;
+  });
+}
+
 /** The claim, if the backup has its files. */
-function claimWithData(backup: string, { kind, metadata }: ApiObject): NamedClaim | undefined {
+function claimWithData(
+  { backup, from }: RestoreOptions,
+  { kind, metadata }: ApiObject,
+): NamedClaim | undefined {
   const { namespace = '', name = '' } = metadata ?? {};
   const claim = { namespace, name };
-  return kind === 'PersistentVolumeClaim' && hasData(backup, claim) ? claim : undefined;
+  return kind === 'PersistentVolumeClaim' && copyOf(backup, savedAs(claim, from)) !== undefined
+    ? claim
+    : undefined;
 }
 
 const isLive = (client: Client, { namespace, name }: NamedClaim): Promise<boolean> =>
@@ -224,19 +268,21 @@ async function refuseUsed(
   });
   const names = users.filter((pod) => !isTemporary(pod)).map(({ metadata }) => metadata.name);
   if (names.length > 0)
-    throw refused(`pods use it: ${names.join(', ')}. Scale them down, then retry.`);
+    throw refused(
+      `pods use it: ${names.join(', ')}. Use --replace, which stops them only to switch to a new volume.`,
+    );
   if (users.length > 0 && !isDryRun)
     throw refused('a backup or another command is using it. Retry once that has ended.');
 }
 
-async function emptyClaims(file: string, objects: readonly ApiObject[]): Promise<string> {
+function emptyClaims({ backup, from }: RestoreOptions, objects: readonly ApiObject[]): string {
   const claims = objects.filter(({ kind }) => kind === 'PersistentVolumeClaim');
   if (claims.length === 0) return '';
   const names = claims.map(({ metadata }) => metadata?.name).join(', ');
   let text = `The backup has no data for these claims. Those that were recreated start empty: ${names}.\n`;
   for (const { metadata } of claims) {
     const { namespace = '', name = '' } = metadata ?? {};
-    const good = goodCopyText(fileOf(file, { namespace, name }));
+    const good = goodCopyText(backup, savedAs({ namespace, name }, from));
     if (good !== '') text += `Claim ${name}:${good}\n`;
   }
   return text;

@@ -1,11 +1,8 @@
 // Which claims a restore creates from the templates of a StatefulSet.
 
 import { deepEqual } from 'node:assert/strict';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import type { ApiObject } from '../../../cli/client/watch.ts';
-import { withTemplateClaims } from '../../../cli/storage/template-claims.ts';
+import { withTemplateClaims } from '../../../cli/backups/template-claims.ts';
 
 const SET: ApiObject = {
   kind: 'StatefulSet',
@@ -14,24 +11,9 @@ const SET: ApiObject = {
 };
 
 describe("a backup with the data of a StatefulSet's claims", () => {
-  let directory: string;
+  const files = ['shop.data-db-0', 'shop.data-db-1', 'shop.data-db-two-0', 'other.data-db-0'];
   const restored = (objects: readonly ApiObject[], named?: readonly string[]) =>
-    withTemplateClaims(join(directory, 'backup'), objects, named).map(
-      ({ metadata }) => metadata?.name,
-    );
-
-  before(() => {
-    directory = mkdtempSync(join(tmpdir(), 'skein-templates-'));
-    mkdirSync(join(directory, 'backup.volumes'));
-    for (const file of [
-      'shop.data-db-0',
-      'shop.data-db-1',
-      'shop.data-db-two-0',
-      'other.data-db-0',
-    ])
-      writeFileSync(join(directory, 'backup.volumes', file), '');
-  });
-  after(() => rmSync(directory, { recursive: true }));
+    withTemplateClaims(files, objects, named).map(({ metadata }) => metadata?.name);
 
   it('gets the claims that it lacks, before the StatefulSet', () => {
     const claim = { kind: 'PersistentVolumeClaim', metadata: { name: 'data-db-0' } };

@@ -4,16 +4,16 @@ import { resolve } from 'node:path';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { EXIT } from '../../shell/failure.ts';
 import { givenPassphrase, passphraseFlag, printPassphrase } from '../passphrase-flags.ts';
-import { boundClaims } from '../claim-data.ts';
+import { boundClaims } from '../claim-saving.ts';
 import type { SavedClaim } from '../frozen-claim.ts';
-import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';
+import { freezingOf, volumeFlags } from '../volume-flags.ts';
 import { assertReplaceable, backUpVolumes, writeBackup } from '../backup.ts';
 import { lockFor, newPassphrase, readBackupLabel } from '../../../actors/index.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
 
 async function backup({ args, terminal, session }: Invocation): Promise<number> {
   const name = onlyArgument(args, 'Name one file to write.');
-  assertFreezeHasVolumes(args);
+  const freezing = freezingOf(args);
   const path = resolve(terminal.directory, name);
   await assertReplaceable(path, name);
   const given = await givenPassphrase(args, terminal);
@@ -29,22 +29,29 @@ async function backup({ args, terminal, session }: Invocation): Promise<number> 
   };
   await writeBackup(context, { path, passphrase, lock, beforeReplacing });
 
-  const { cluster, createdAt, revision } = await readBackupLabel(path);
+  const label = await readBackupLabel(path);
+  const { cluster, createdAt, revision } = label;
   terminal.err(`${name} holds cluster ${cluster} as of ${createdAt}, revision ${revision}.\n`);
   if (args.isSet('volumes') !== true) {
-    terminal.err(whatIsMissing(await boundClaims(context.client)));
+    terminal.err(whatIsMissing('images', await boundClaims(context.client)));
     return EXIT.done;
   }
-  const freezes = args.isSet('freeze') === true;
-  const { failed, skipped } = await backUpVolumes(context, { backup: path, passphrase, freezes });
-  terminal.err(whatIsMissing([...failed, ...skipped]));
-  return failed.length > 0 ? EXIT.refused : EXIT.done;
+  const seal = { label, lock, passphrase };
+  const { failed, skipped, failedImages } = await backUpVolumes(context, {
+    backup: path,
+    seal,
+    ...freezing,
+  });
+  terminal.err(
+    whatIsMissing(['images of registries', ...failedImages].join(', '), [...failed, ...skipped]),
+  );
+  return failed.length + failedImages.length > 0 ? EXIT.refused : EXIT.done;
 }
 
-function whatIsMissing(claims: readonly SavedClaim[]): string {
+function whatIsMissing(images: string, claims: readonly SavedClaim[]): string {
   const names = claims.map(({ namespace, name }) => `${namespace}/${name}`);
   const data = names.length === 0 ? '' : `, and the data of these claims: ${names.join(', ')}`;
-  return `Not included: images, logs${data}.\n`;
+  return `Not included: ${images}, logs${data}.\n`;
 }
 
 export const backupCommand: Command = {
@@ -59,7 +66,7 @@ export const backupCommand: Command = {
   examples: [
     'skein backup cluster.backup > passphrase',
     'skein backup cluster.backup --passphrase-file passphrase',
-    'skein backup cluster.backup --volumes --freeze > passphrase',
+    'skein backup cluster.backup --volumes > passphrase',
   ],
   run: backup,
 };

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { holderPod } from '../../../actors/objects/storage/holder-pod.ts';
-import { claimsBeside } from '../../../cli/storage/claim-groups.ts';
+import { claimsBeside } from '../../../cli/backups/claim-groups.ts';
 
 const mounting = (...claims: readonly string[]): { readonly spec: Record<string, unknown> } => ({
   spec: {

@@ -4,10 +4,10 @@
 
 import type { Resource } from '../client/resources.ts';
 import { waitUntil, type ApiObject } from '../client/watch.ts';
-import type { HeldClaim, NamedClaim } from './claim-pods.ts';
+import type { HeldClaim, NamedClaim } from '../storage/claim-pods.ts';
 import type { PersistentVolumeClaimSpec } from 'kubernetes-types/core/v1.d.ts';
 import type { OperationContext } from '../client/session.ts';
-import { type StorageContext, undo } from './storage-context.ts';
+import { type StorageContext, undo } from '../storage/storage-context.ts';
 import type { VolumeSnapshot } from '../client/api/storage-resources.ts';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import { TEMPORARY_LABEL } from '../../actors/index.ts';

@@ -1,12 +1,19 @@
 // `skein backup schedule`: sets, shows or removes the schedule of automatic backups.
 
 import type { Command, Invocation } from '../../shell/command.ts';
-import { isNotFound, wrongUsage } from '../../shell/failure.ts';
+import { EXIT, isNotFound, wrongUsage } from '../../shell/failure.ts';
 import { givenPassphrase, passphraseFlag, printPassphrase } from '../passphrase-flags.ts';
-import { assertFreezeHasVolumes, volumeFlags } from '../volume-flags.ts';
+import { accessFromEnvironment, isBucket } from '../backup-folder.ts';
+import { freezingOf, volumeFlags } from '../volume-flags.ts';
 import { lockFor, newPassphrase, type BackupScheduleObject } from '../../../actors/index.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
-import { scheduleBackups, unsavedText } from '../backup-schedule.ts';
+import {
+  OWN_SECRET_NAME,
+  removeSchedule,
+  scheduleBackups,
+  storeBucketAccess,
+  unsavedText,
+} from '../backup-schedule.ts';
 import { secondsFlag } from '../../shell/argument-checks.ts';
 
 const NAME = 'backup schedule';
@@ -16,22 +23,27 @@ const clockText = (seconds: number): string =>
   new Date(seconds * 1_000).toISOString().slice(11, 16);
 
 function settingsText({ spec }: BackupScheduleObject): string {
-  const { to, everySeconds, atSeconds, keep, volumes, freeze } = spec;
+  const { to, everySeconds, atSeconds, keep, volumes, freeze, maxPauseSeconds, zones } = spec;
   const every =
     everySeconds % 3_600 === 0
       ? `${everySeconds / 3_600} h`
       : `${Number((everySeconds / 60).toFixed(1))} min`;
-  const withVolumes = volumes ? `, with volumes${freeze ? ' and frozen pods' : ''}` : '';
-  return `Every ${every}, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}; ${keep} ${keep === 1 ? 'is' : 'are'} kept.\n`;
+  const ofArchives = freeze ? ' and frozen pods' : '';
+  const pauses =
+    maxPauseSeconds === undefined ? ofArchives : ` and pauses of up to ${maxPauseSeconds} s`;
+  const withVolumes = volumes ? `, with volumes${pauses}` : '';
+  const inZones = zones === undefined ? '' : `, in the zones ${zones.join(', ')}`;
+  return `Every ${every}, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}${inZones}; ${keep} ${keep === 1 ? 'is' : 'are'} kept.\n`;
 }
 
 function scheduleText(found: BackupScheduleObject): string {
-  const { madeAt, name, failedAt, why, by, gaps = [] } = found.status;
+  const { madeAt, name, failedAt, why, by, gaps = [], notes = [] } = found.status;
   return [
     settingsText(found),
     madeAt === undefined
       ? 'No backup has been made yet.\n'
       : `Last: ${name} at ${madeAt}, by ${by}.\n`,
+    ...notes.map((note) => `${note}\n`),
     ...gaps.map(({ message }) => `Incomplete: it ${message}.\n`),
     failedAt === undefined ? '' : `Failed at ${failedAt} on ${by}: ${why}\n`,
   ].join('');
@@ -48,7 +60,16 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
   const atSeconds = parseTime(args.text('at') ?? '00:00');
   const given = await givenPassphrase(args, terminal);
   const passphrase = given ?? newPassphrase();
-  const secret = args.text('secret');
+  const { maxPauseSeconds } = freezingOf(args);
+  const storesKeys = args.isSet('keys-from-env') === true;
+  if (storesKeys && (!isBucket(to) || args.text('secret') !== undefined))
+    throw wrongUsage('--keys-from-env is for a bucket, and replaces --secret.');
+  const access = storesKeys ? accessFromEnvironment(terminal) : undefined;
+  if (storesKeys && access === undefined)
+    throw wrongUsage(
+      '--keys-from-env needs the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.',
+    );
+  const secret = storesKeys ? OWN_SECRET_NAME : args.text('secret');
   const spec = {
     to,
     everySeconds,
@@ -56,12 +77,14 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
     keep: args.count('keep') ?? KEPT,
     lock: await lockFor(passphrase),
     ...(secret === undefined ? {} : { secret }),
-    ...(args.isSet('volumes') === true && { volumes: true }),
+    ...(args.isSet('volumes') === true && { volumes: true, maxPauseSeconds }),
     ...(args.isSet('freeze') === true && { freeze: true }),
   };
-  const { client } = await session();
+  const context = { ...(await session()), terminal };
+  const { client } = context;
   if (given === undefined) await printPassphrase(terminal, passphrase);
-  const replaced = await scheduleBackups(client, spec);
+  if (access !== undefined) await storeBucketAccess(client, access);
+  const replaced = await scheduleBackups(context, spec, args.text('max-pause') !== undefined);
   if (given === undefined)
     terminal.err(
       'The backups can only be decrypted with this passphrase, and it cannot be recovered: store it outside the cluster.\n',
@@ -72,27 +95,31 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
       'Warning: the existing backups need the earlier passphrase, so keep that one too. --passphrase-file sets a schedule with a passphrase that you have.\n',
     );
   terminal.err('The first backup starts now. `skein doctor` reports failed and overdue backups.\n');
-  if (spec.volumes === true) terminal.err(await unsavedText(client));
+  terminal.err(await unsavedText(client));
 }
 
-async function schedule(invocation: Invocation): Promise<void> {
+async function schedule(invocation: Invocation): Promise<number | void> {
   const { args, terminal, session } = invocation;
   const [to, ...more] = args.positionals;
   const isEnd = args.isSet('off') === true;
   if (more.length > 0 || (isEnd && to !== undefined)) {
     throw wrongUsage('Specify one directory or bucket, or --off.');
   }
-  assertFreezeHasVolumes(args);
+  freezingOf(args);
   if (to !== undefined) return set(invocation, to);
   if (args.isSet('volumes') === true) {
     throw wrongUsage('--volumes needs the directory or bucket of the schedule.');
   }
-  const { client } = await session();
+  const context = { ...(await session()), terminal };
+  const { client } = context;
   try {
     if (isEnd) {
-      await client.api.backupSchedules.delete(ZONE_SETTINGS);
+      const failed = await removeSchedule(context);
       terminal.out('The schedule was removed. Existing backups are kept.\n');
-    } else terminal.out(scheduleText(await client.api.backupSchedules.get(ZONE_SETTINGS)));
+      return failed.length > 0 ? EXIT.refused : EXIT.done;
+    }
+    terminal.out(scheduleText(await client.api.backupSchedules.get(ZONE_SETTINGS)));
+    terminal.err(await unsavedText(client));
   } catch (error) {
     if (!isNotFound(error)) throw error;
     terminal.out('No backups are scheduled.\n');
@@ -108,15 +135,16 @@ export const backupScheduleCommand: Command = {
     at: { value: 'HH:MM', help: 'when, in UTC (default: 00:00)' },
     keep: { value: 'N', help: `how many are kept (default: ${KEPT})` },
     secret: { value: 'NS/NAME', help: 'the Secret with the keys of the bucket' },
+    'keys-from-env': { help: 'store the AWS_… variables of this shell as that Secret' },
     ...volumeFlags,
     off: { help: 'remove the schedule' },
     ...passphraseFlag,
   },
   asksPeer: true,
   examples: [
-    'skein backup schedule /mnt/backups --at 03:00 > passphrase',
+    'skein backup schedule s3://backups/skein --volumes --keys-from-env > passphrase',
     'skein backup schedule s3://backups/skein --secret kube-system/bucket --every 6h',
-    'skein backup schedule /mnt/backups --volumes --freeze --passphrase-file passphrase',
+    'skein backup schedule /mnt/backups --volumes --at 03:00 --passphrase-file passphrase',
     'skein backup schedule',
   ],
   run: schedule,

@@ -1,0 +1,238 @@
+// Sets and removes the schedule of automatic backups, in this zone and in those that share a namespace with it.
+//
+// Each zone saves the volumes that it writes, so backups follow an application through a move, a failover and the loss
+// of the zone in which they were scheduled. `spec.origin` tells a zone's own schedule from one that it was given.
+
+import type { Secret } from 'kubernetes-types/core/v1.d.ts';
+import type { BackupScheduleObject, BucketAccess } from '../../actors/index.ts';
+import { ZONE_SETTINGS } from '../client/api/collection.ts';
+import type { Client } from '../client/client.ts';
+import type { OperationContext, Session } from '../client/session.ts';
+import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
+import { asFailure, refused } from '../shell/failure.ts';
+import { volumeReports } from '../storage/volume-reports.ts';
+
+type Spec = BackupScheduleObject['spec'];
+export type ScheduleContext = OperationContext & Pick<Session, 'inZone'>;
+
+/** The format levels from which a schedule may include volumes, and save them as changed blocks. */
+const VOLUMES_LEVEL = 3;
+const BLOCKS_LEVEL = 5;
+/** The Secret that `--keys-from-env` writes, and that other zones get. */
+const OWN_SECRET = { namespace: 'kube-system', name: 'skein-backup-bucket' } as const;
+export const OWN_SECRET_NAME = `${OWN_SECRET.namespace}/${OWN_SECRET.name}`;
+const OWN_ZONE = { isOfOwnZone: true } as const;
+
+const levelOf = async ({ api }: Client): Promise<number> =>
+  (await api.upgrades.get('self')).status.level;
+
+const scheduleOf = async ({ api }: Client): Promise<BackupScheduleObject | undefined> =>
+  (await api.backupSchedules.list())[0];
+
+async function writeSecret({ api }: Client, data: NonNullable<Secret['data']>): Promise<void> {
+  const secrets = api.secrets(OWN_SECRET.namespace);
+  const present = await secrets.find(OWN_SECRET.name, OWN_ZONE);
+  const dropped = Object.fromEntries(Object.keys(present?.data ?? {}).map((key) => [key, null]));
+  if (present === undefined) await secrets.create({ metadata: OWN_SECRET, data });
+  else await secrets.patch(OWN_SECRET.name, { data: { ...dropped, ...data } });
+}
+
+export const storeBucketAccess = (client: Client, access: BucketAccess): Promise<void> =>
+  writeSecret(
+    client,
+    Object.fromEntries(
+      Object.entries(access).map(([key, value]) => [
+        key,
+        Buffer.from(value as string).toString('base64'),
+      ]),
+    ),
+  );
+
+interface Federation {
+  readonly own: string;
+  /** The other zones that run a namespace together with this one. */
+  readonly partners: readonly string[];
+}
+
+async function federationOf(client: Client): Promise<Federation> {
+  const zones = await knownZones(client);
+  const own = ownZoneOf(zones)?.metadata.name ?? '';
+  const names = zones
+    .filter(({ spec }) => spec?.witness !== true)
+    .map(({ metadata }) => metadata.name);
+  const placements = names.length < 2 ? [] : await client.api.placements('').list(OWN_ZONE);
+  const isPartner = (zone: string): boolean =>
+    zone !== own && placements.some(({ spec }) => spec?.zones?.includes(zone) ?? true);
+  return { own, partners: names.filter(isPartner) };
+}
+
+interface Recipient {
+  readonly zone: string;
+  readonly client: Client;
+}
+
+/** Prints why each other zone gets nothing. `origins` are the zones whose schedules may be replaced. */
+async function findRecipients(
+  { inZone, terminal }: ScheduleContext,
+  zones: readonly string[],
+  origins: readonly (string | undefined)[],
+): Promise<readonly Recipient[]> {
+  const recipients: Recipient[] = [];
+  for (const zone of zones) {
+    try {
+      const client = await inZone(zone);
+      if ((await levelOf(client)) < BLOCKS_LEVEL)
+        throw refused(`it is below format level ${BLOCKS_LEVEL}.`);
+      const present = await scheduleOf(client);
+      const { origin = zone, to } = present?.spec ?? {};
+      if (present === undefined || (origin !== zone && origins.includes(origin)))
+        recipients.push({ zone, client });
+      else terminal.err(`Zone ${zone} keeps its own schedule, which writes to ${to}.\n`);
+    } catch (error) {
+      terminal.err(
+        `Warning: zone ${zone} does not get the schedule, so nothing saves the claims that move there: ${asFailure(error).message}\nSet the schedule again once that is fixed, or set one in that zone.\n`,
+      );
+    }
+  }
+  return recipients;
+}
+
+/** This zone's schedule names the others only once they have theirs. */
+async function giveTo(
+  { client, terminal }: ScheduleContext,
+  recipients: readonly Recipient[],
+  spec: Spec,
+): Promise<void> {
+  const [namespace = '', name] = spec.secret?.split('/') ?? [];
+  const secret =
+    name === undefined || recipients.length === 0
+      ? undefined
+      : await client.api.secrets(namespace).get(name, OWN_ZONE);
+  for (const { zone, client: there } of recipients) {
+    if (secret !== undefined) await writeSecret(there, secret.data ?? {});
+    await there.api.backupSchedules.create({
+      spec: { ...spec, ...(secret && { secret: OWN_SECRET_NAME }) },
+    });
+    const needs = spec.to.startsWith('/') ? `. Its voters need the directory ${spec.to}` : '';
+    terminal.err(
+      `Zone ${zone} shares a namespace with this one, and gets the schedule${secret === undefined ? needs : " and the bucket's credentials"}.\n`,
+    );
+  }
+}
+
+/** Resolves with the schedule that was replaced, if the user may read it. */
+export async function scheduleBackups(
+  context: ScheduleContext,
+  wanted: Spec,
+  needsMaxPause: boolean,
+): Promise<BackupScheduleObject | undefined> {
+  const { client, terminal } = context;
+  const replaced = await scheduleOf(client).catch(() => undefined);
+  const { maxPauseSeconds: _pause, ...plain } = wanted;
+  // Peers of earlier releases would drop the fields that they do not know, and still accept the schedule.
+  const level = wanted.volumes === true ? await levelOf(client) : undefined;
+  const [flag, needed] = needsMaxPause
+    ? ['--max-pause', BLOCKS_LEVEL]
+    : ['--volumes', VOLUMES_LEVEL];
+  if (level !== undefined && level < needed)
+    throw refused(
+      `${flag} needs format level ${needed}, and the cluster has level ${level}: upgrade all peers, then run skein upgrade finish. The schedule was not changed.`,
+    );
+  if (level === undefined || level < BLOCKS_LEVEL) {
+    await client.api.backupSchedules.create({ spec: plain });
+    if (level !== undefined)
+      terminal.err(
+        `Below format level ${BLOCKS_LEVEL}, each backup stores all files, has no images, and freezes pods only with --freeze. Set the schedule again after skein upgrade finish.\n`,
+      );
+    return replaced;
+  }
+  const { own, partners } = await federationOf(client);
+  const recipients = await findRecipients(context, partners, [own, replaced?.spec.origin]);
+  const spec = {
+    ...wanted,
+    ...(recipients.length > 0 && {
+      origin: own,
+      zones: [own, ...recipients.map(({ zone }) => zone)],
+    }),
+  };
+  // A schedule that this zone would refuse must not reach the others.
+  await client.api.backupSchedules.create({ spec }, { query: { dryRun: 'All' } });
+  await giveTo(context, recipients, spec);
+  await client.api.backupSchedules.create({ spec });
+  return replaced;
+}
+
+/** After a namespace was spread: gives this zone's schedule to the zones that now share it. Only warns if that fails. */
+export async function extendSchedule(context: ScheduleContext): Promise<void> {
+  const { client, terminal } = context;
+  // A user who may not read the schedule may not change it either. `skein doctor` reports a claim that it misses.
+  const { spec: present } = (await scheduleOf(client).catch(() => undefined)) ?? {};
+  if (present?.maxPauseSeconds === undefined) return;
+  try {
+    const { own, partners } = await federationOf(client);
+    const { origin = own, zones = [own] } = present;
+    const recipients = await findRecipients(
+      context,
+      partners.filter((zone) => !zones.includes(zone)),
+      [origin],
+    );
+    if (recipients.length === 0) return;
+    const spec = { ...present, origin, zones: [...zones, ...recipients.map(({ zone }) => zone)] };
+    await giveTo(context, recipients, spec);
+    await client.api.backupSchedules.create({ spec });
+  } catch (error) {
+    terminal.err(
+      `Warning: the backup schedule has not reached the other zones: ${asFailure(error).message}\nRepeat this command.\n`,
+    );
+  }
+}
+
+/** Also removes it from the zones that have the same schedule. Resolves with those in which that has failed. */
+export async function removeSchedule({
+  client,
+  terminal,
+  inZone,
+}: ScheduleContext): Promise<readonly string[]> {
+  const { spec } = (await scheduleOf(client).catch(() => undefined)) ?? {};
+  const known = spec?.zones === undefined ? [] : await knownZones(client);
+  const others = known.filter(
+    (zone) => zone !== ownZoneOf(known) && spec?.zones?.includes(zone.metadata.name),
+  );
+  const failed: string[] = [];
+  for (const {
+    metadata: { name },
+  } of others) {
+    try {
+      const there = await inZone(name);
+      if ((await scheduleOf(there))?.spec.lock.salt !== spec?.lock.salt) continue;
+      await there.api.backupSchedules.delete(ZONE_SETTINGS);
+      terminal.out(`The schedule was removed in zone ${name}.\n`);
+    } catch (error) {
+      failed.push(name);
+      terminal.err(
+        `Zone ${name} keeps the schedule: ${asFailure(error).message}\nRemove it there: skein backup schedule --off --zone ${name}\n`,
+      );
+    }
+  }
+  await client.api.backupSchedules.delete(ZONE_SETTINGS);
+  return failed;
+}
+
+/** Names the claims that the schedule does not save. */
+export async function unsavedText(client: Client): Promise<string> {
+  const { spec } = (await scheduleOf(client).catch(() => undefined)) ?? {};
+  const reports = await volumeReports(client, '').catch(() => []);
+  if (spec === undefined || reports.length === 0) return '';
+  if (spec.volumes !== true)
+    return `Warning: without --volumes, the backups have no data of ${reports.length === 1 ? 'the claim' : `the ${reports.length} claims`} of this zone.\n`;
+  return reports
+    .filter(
+      ({ status: { otherZone } }) =>
+        otherZone !== undefined && spec.zones?.includes(otherZone) !== true,
+    )
+    .map(
+      ({ metadata, status }) =>
+        `Warning: this schedule does not save claim ${metadata.namespace}/${metadata.name}, whose data is in zone ${status.otherZone}. That zone needs a schedule of its own.\n`,
+    )
+    .join('');
+}

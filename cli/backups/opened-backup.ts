@@ -1,0 +1,183 @@
+// Opens the backup that a restore uses: the one that the user has named, or the latest of a folder, or that of a time.
+
+import { basename } from 'node:path';
+import {
+  checkBackup,
+  claimFileName,
+  federationIn,
+  parentsIn,
+  readBackupLabel,
+  volumeFolder,
+  type BackupFile,
+} from '../../actors/index.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
+import type { NamedClaim } from '../storage/claim-pods.ts';
+import { chooseCopies, hasGoodCopy, relatedClusters, type ClaimCopy } from './backup-choice.ts';
+import {
+  describeBackup,
+  isScheduledName,
+  listBackups,
+  type BackupFolder,
+  type ListedBackup,
+} from './backup-folder.ts';
+import { LAST_GOOD_PREFIX } from './claim-copies.ts';
+
+export interface BackupWish {
+  /** The latest time. */
+  readonly untilMs?: number | undefined;
+  /** Of a folder with backups of several clusters: the running one, or the zone to restore. */
+  readonly cluster?: string | undefined;
+  readonly zone?: string | undefined;
+}
+
+export interface FoundBackup {
+  readonly folder: BackupFolder;
+  readonly chosen: ListedBackup;
+  /** All that it may depend on, the oldest first. */
+  readonly backups: readonly ListedBackup[];
+  readonly file: Exclude<BackupFile, string>;
+  readonly untilMs: number | undefined;
+}
+
+export interface Backup extends FoundBackup {
+  readonly passphrase: string;
+  readonly manifest: Awaited<ReturnType<typeof checkBackup>>;
+  readonly federation: Awaited<ReturnType<typeof federationIn>>;
+  /** By the name of each claim's file. */
+  readonly copies: ReadonlyMap<string, ClaimCopy>;
+}
+
+async function withRelatives(
+  folder: BackupFolder,
+  chosen: ListedBackup,
+): Promise<readonly ListedBackup[]> {
+  const parents = parentsIn(chosen.files);
+  const isRelative = (name: string): boolean =>
+    name !== chosen.name &&
+    (parents.includes(name) || (isScheduledName(chosen.name) && isScheduledName(name)));
+  const others =
+    parents.length > 0 || isScheduledName(chosen.name) ? await listBackups(folder, isRelative) : [];
+  return [...others, chosen].sort((a, b) => a.timeMs - b.timeMs);
+}
+
+/** Refuses to guess between clusters, unless they are zones of one federation and the running cluster is another of them. */
+async function chooseLatest(
+  folder: BackupFolder,
+  backups: readonly ListedBackup[],
+  { cluster, zone }: BackupWish,
+): Promise<ListedBackup> {
+  const latest = [...new Map(backups.map((one) => [one.cluster, one])).values()];
+  const own = latest.find((one) => one.cluster === cluster);
+  if (own !== undefined) return own;
+  const zones = await Promise.all(
+    latest.map(async ({ name }) => (await readBackupLabel(folder.file(name))).zone),
+  );
+  const fitting = latest.filter((_one, index) => zone === undefined || zones[index] === zone);
+  if (fitting.length === 1) return fitting[0]!;
+  const isOneFederation = relatedClusters(backups, latest[0]!.cluster).size === latest.length;
+  if (cluster !== undefined && isOneFederation) return backups.at(-1)!;
+  const lines = latest.map(
+    ({ name }, index) => `  ${folder.file(name).path} (zone ${zones[index]})\n`,
+  );
+  const problem =
+    fitting.length === 0 ? `no backup of zone ${zone}` : 'backups of several zones or clusters';
+  throw refused(
+    `${folder.location} has ${problem}. Name one of these instead of the folder:\n${lines.join('').trimEnd()}`,
+  );
+}
+
+/** Needs no passphrase. */
+export async function findBackup(
+  folder: BackupFolder,
+  wish: BackupWish = {},
+): Promise<FoundBackup> {
+  const { named, location } = folder;
+  const { untilMs } = wish;
+  if (named !== undefined) {
+    if (untilMs !== undefined)
+      throw wrongUsage(
+        `--at chooses among the backups of a folder: name ${location} instead of ${named}.`,
+      );
+    const chosen = await describeBackup(folder, named);
+    return {
+      folder,
+      chosen,
+      backups: await withRelatives(folder, chosen),
+      file: folder.file(named),
+      untilMs,
+    };
+  }
+  const backups = await listBackups(folder);
+  const [oldest] = backups;
+  if (oldest === undefined) throw refused(`${location} has no file whose name ends with .backup.`);
+  if (untilMs !== undefined && oldest.timeMs > untilMs)
+    throw refused(
+      `${location} has no backup from ${timeText(untilMs)} or earlier: its oldest is from ${timeText(oldest.timeMs)}.`,
+    );
+  const early = backups.filter(({ timeMs }) => timeMs <= (untilMs ?? Infinity));
+  const chosen = await chooseLatest(folder, early, wish);
+  return { folder, chosen, backups, file: folder.file(chosen.name), untilMs };
+}
+
+export const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z');
+
+/** Reads the cluster's state to its end, so a damaged file is refused before anything is changed. */
+export async function unlockBackup(found: FoundBackup, passphrase: string): Promise<Backup> {
+  const manifest = await checkBackup(found.file, passphrase);
+  const federation = await federationIn(found.file, passphrase);
+  const copies = chooseCopies({
+    ...found,
+    isNamed: found.folder.named !== undefined,
+    spread: federation.spread,
+  });
+  return { ...found, passphrase, manifest, federation, copies };
+}
+
+export const copyOf = (
+  { copies }: Backup,
+  { namespace, name }: NamedClaim,
+): ClaimCopy | undefined => copies.get(claimFileName(namespace, name));
+
+/** The claim's file in the backup that has its data, or else in the chosen one. */
+export function claimFileOf(
+  backup: Backup,
+  claim: NamedClaim,
+  holder = copyOf(backup, claim)?.backup ?? backup.chosen.name,
+): Backup['file'] {
+  return backup.folder.file(
+    `${volumeFolder(basename(holder))}/${claimFileName(claim.namespace, claim.name)}`,
+  );
+}
+
+/** A sentence that names a good copy to use instead of a torn or missing one. Empty if there is none. */
+export function goodCopyText(
+  { folder, chosen, backups }: Pick<FoundBackup, 'folder' | 'chosen' | 'backups'>,
+  claim: NamedClaim,
+): string {
+  const file = claimFileName(claim.namespace, claim.name);
+  if (chosen.files.has(LAST_GOOD_PREFIX + file))
+    return ` The last good copy is ${folder.file(volumeFolder(chosen.name)).path}/${LAST_GOOD_PREFIX}${file}: to restore it, rename it to ${file} and delete torn+${file}.`;
+  const good = backups.findLast((one) => one.cluster === chosen.cluster && hasGoodCopy(one, file));
+  return good === undefined ? '' : ` ${folder.file(good.name).path} has the last good copy.`;
+}
+
+/** What a user should know before the claim's data is restored. Empty if nothing. */
+export function copyWarnings(backup: Backup, claim: NamedClaim): string {
+  const { isTorn, needsDump, lackedBy, backup: holder } = copyOf(backup, claim) ?? {};
+  const what = `claim ${claim.namespace}/${claim.name}`;
+  const warnings = [
+    isTorn === true &&
+      `The copy of ${what} is torn: files changed while they were read, so a database may not start from it, or lose rows.${goodCopyText(backup, claim)}`,
+    needsDump === true &&
+      `The files of ${what} changed while they were read. Do not trust a database among them: load the dump that its hook has written.`,
+    lackedBy !== undefined &&
+      `${lackedBy} has no good copy of ${what}, so its data comes from ${holder}.`,
+  ];
+  return warnings.flatMap((text) => (text === false ? [] : `Warning: ${text}\n`)).join('');
+}
+
+/** The arguments with which `skein restore` chooses the same backup and copies. */
+export function restoreArgumentsOf({ folder, file, untilMs }: FoundBackup): string {
+  if (folder.named !== undefined) return file.path;
+  return untilMs === undefined ? folder.location : `${folder.location} --at ${timeText(untilMs)}`;
+}

@@ -1,0 +1,69 @@
+// The flags with which a backup, single or scheduled, includes the data of volumes, and those that choose a backup.
+
+import { FREEZE_SECONDS, PAUSE_LIMIT_SECONDS } from '../../actors/index.ts';
+import { secondsFlag } from '../shell/argument-checks.ts';
+import { wrongUsage } from '../shell/failure.ts';
+import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
+
+const PAUSE_SECONDS = 5;
+
+export const volumeFlags: FlagDefinitions = {
+  volumes: { help: 'with the files of all claims and the loaded images, in FILE.volumes' },
+  'max-pause': {
+    value: 'TIME',
+    help: `how long pods that write may be frozen; 0 never freezes (default: ${PAUSE_SECONDS}s)`,
+  },
+  freeze: { help: `allow ${FREEZE_SECONDS}s, and fail for a claim instead of saving a torn copy` },
+};
+
+export interface Freezing {
+  readonly maxPauseSeconds: number;
+  readonly mustFreeze: boolean;
+}
+
+export function freezingOf(args: Arguments): Freezing {
+  const mustFreeze = args.isSet('freeze') === true;
+  const given = mustFreeze ? 'freeze' : args.text('max-pause') && 'max-pause';
+  if (given && args.isSet('volumes') !== true) throw wrongUsage(`--${given} needs --volumes.`);
+  const maxPauseSeconds = secondsFlag(
+    args,
+    'max-pause',
+    `${mustFreeze ? FREEZE_SECONDS : PAUSE_SECONDS}s`,
+    { allowsZero: !mustFreeze },
+  );
+  if (maxPauseSeconds > PAUSE_LIMIT_SECONDS)
+    throw wrongUsage(
+      `--max-pause ${args.text('max-pause')} is above the limit of ${PAUSE_LIMIT_SECONDS}s.`,
+    );
+  return { maxPauseSeconds, mustFreeze };
+}
+
+export const atFlag: FlagDefinitions = {
+  at: {
+    value: 'TIME',
+    help: 'the last backup up to this time in UTC, such as 2027-01-31T14:00 (default: the latest)',
+  },
+};
+
+/** The end of the day, minute or second that --at names. */
+export function untilMsOf(args: Arguments): number | undefined {
+  const text = args.text('at');
+  if (text === undefined) return undefined;
+  const [, day, time = '23:59', seconds = ':59', zone = 'Z'] =
+    /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d)?(?:\.\d+)?(Z|[+-]\d\d:\d\d)?)?$/.exec(text) ?? [];
+  const untilMs = day === undefined ? NaN : Date.parse(`${day}T${time}${seconds}.999${zone}`);
+  if (!Number.isNaN(untilMs)) return untilMs;
+  throw wrongUsage(
+    `--at ${JSON.stringify(text)} is not a time such as 2027-01-31 or 2027-01-31T14:00.`,
+  );
+}
+
+export const copyFlags: FlagDefinitions = {
+  skip: { value: 'WORKLOAD', repeatable: true, help: 'leave this workload out of the copy' },
+  timeout: {
+    value: 'TIME',
+    help: 'how long the workloads of the copy may take to become ready (default: 10m)',
+  },
+};
+
+export const timeoutMsOf = (args: Arguments): number => secondsFlag(args, 'timeout', '10m') * 1_000;
