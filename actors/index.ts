@@ -108,7 +108,9 @@ export type { PodImageStatus } from './resources/images/pod-image-resource.ts';
 export { GOAL_CLASSES, GOALS, SURVIVE } from './objects/storage/survival-goal.ts';
 export type { SurvivalGoal } from './objects/storage/survival-goal.ts';
 export { BACKED_UP_AT } from './objects/storage/volume-claims.ts';
-export { isAuxiliaryClaim, OLD_VOLUME_OF } from './objects/storage/volume-moves.ts';
+export { OLD_VOLUME_OF } from './objects/storage/volume-moves.ts';
+/** @public Programs beside a built checkout of 0.4.0 can import it. */
+export { isAuxiliaryClaim } from './objects/storage/volume-moves.ts';
 export { CLAIM_ZONES } from './objects/federation/claim-zones.ts';
 export { UNDELETED_CLAIM, undeletedVolumeName } from './objects/storage/volume-trash.ts';
 export { USEFUL_LIMIT_MS } from './objects/federation/writer-status.ts';

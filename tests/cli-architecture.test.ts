@@ -14,6 +14,7 @@ const FEATURES = [
   'network',
   'zones',
   'storage',
+  'backups',
   'health',
   'machines',
   'compose',

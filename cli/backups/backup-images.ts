@@ -16,7 +16,7 @@ import {
 } from '../../actors/index.ts';
 import { replaceFile } from '../../runtime/index.ts';
 import type { OperationContext } from '../client/session.ts';
-import { listLoadedImages, uploadImage } from '../images/image-upload.ts';
+import { listLoadedImages, uploadImage, uploadPrivateImage } from '../images/image-upload.ts';
 import { asFailure } from '../shell/failure.ts';
 import { relatedClusters } from './backup-choice.ts';
 import type { SaveOptions } from './claim-saving.ts';
@@ -104,31 +104,51 @@ async function* readBlob(backup: Backup, digest: string): AsyncGenerator<Uint8Ar
   }
 }
 
-/** Sends only what no machine has. A name that has another image by now keeps that, unless `overwrites`. */
-export async function loadImages(
+/** Sends only what no machine has. Resolves with whether anything has changed. */
+async function loadImage(
   { client, terminal }: OperationContext,
+  backup: Backup,
+  { name, digest, blobs, isPrivate }: BackedUpImage,
+): Promise<boolean> {
+  const readable = blobs.map((blob) => ({ ...blob, content: () => readBlob(backup, blob.digest) }));
+  const upload = isPrivate === true ? uploadPrivateImage : uploadImage;
+  return (
+    (await upload(client, { digest, blobs: readable }, name, terminal.interrupted)).sent.length > 0
+  );
+}
+
+/**
+ * Reports each failure, which must not keep the data from being restored, and resolves with whether there was none.
+ * A name that has another image by now keeps that, unless `overwrites`.
+ */
+export async function loadImages(
+  context: OperationContext,
   backup: Backup,
   images: readonly BackedUpImage[],
   overwrites: boolean,
-): Promise<void> {
+): Promise<boolean> {
+  const { client, terminal } = context;
   const loaded = images.length === 0 ? [] : await listLoadedImages(client, images[0]!.namespace);
+  let hasSucceeded = true;
   for (const image of images) {
     const { name, digest } = image;
     const present = loaded.find((one) => one.image === name);
-    if (present !== undefined && present.digest !== digest && !overwrites)
-      terminal.err(
-        `Warning: ${name} is another image than in the backup by now, and was left unchanged. --overwrite replaces it.\n`,
-      );
-    else if (hasImage(backup, image)) {
-      const blobs = image.blobs.map((blob) => ({
-        ...blob,
-        content: () => readBlob(backup, blob.digest),
-      }));
-      const { sent } = await uploadImage(client, { digest, blobs }, name, terminal.interrupted);
-      if (sent.length > 0 || present?.digest !== digest) terminal.out(`image ${name} restored\n`);
-    } else
-      terminal.err(
-        `The backup does not have the image ${name}. If no machine has it either, deploy or load it again.\n`,
-      );
+    try {
+      if (present !== undefined && present.digest !== digest && !overwrites)
+        terminal.err(
+          `Warning: ${name} is another image than in the backup by now, and was left unchanged. --overwrite replaces it.\n`,
+        );
+      else if (!hasImage(backup, image))
+        terminal.err(
+          `The backup does not have the image ${name}. If no machine has it either, deploy or load it again.\n`,
+        );
+      else if ((await loadImage(context, backup, image)) || present?.digest !== digest)
+        terminal.out(`image ${name} restored\n`);
+    } catch (error) {
+      if (terminal.interrupted.aborted) throw error;
+      hasSucceeded = false;
+      terminal.err(`image ${name}: ${asFailure(error).message}\n`);
+    }
   }
+  return hasSucceeded;
 }

@@ -10,7 +10,13 @@ import { refused } from '../shell/failure.ts';
 import { untilMounted } from '../storage/claim-holder.ts';
 import type { NamedClaim } from '../storage/claim-pods.ts';
 import { undo } from '../storage/storage-context.ts';
-import { followMove, hasEnded, leftoverDataText, oldDataText, pauseText } from '../storage/volume-moves.ts';
+import {
+  followMove,
+  hasEnded,
+  leftoverDataText,
+  oldDataText,
+  pauseText,
+} from '../storage/volume-moves.ts';
 import { chainOf, uploadChain, type ClaimChain } from './claim-filling.ts';
 import { copyWarnings, type Backup } from './opened-backup.ts';
 

@@ -151,9 +151,8 @@ function isolated(object: ApiObject, plan: CopyPlan): object | undefined {
   )
     return undefined;
   if (PLAIN_KINDS.includes(kind)) return object;
-  if (kind === 'Service') return { ...object, spec: isolatedService(typed as Service) };
-  if (kind === 'PersistentVolumeClaim')
-    return { apiVersion, kind, ...isolatedClaim(typed as PersistentVolumeClaim, plan) };
+  if (kind === 'Service') return { ...object, spec: isolatedService(typed) };
+  if (kind === 'PersistentVolumeClaim') return { apiVersion, kind, ...isolatedClaim(typed, plan) };
   if (kind === 'Pod') {
     const spec = (typed as Pod).spec!;
     // Like a Job, it would do its task again.
@@ -181,7 +180,7 @@ export function isolatedCopy(objects: readonly ApiObject[], plan: CopyPlan): Iso
   );
   const copies = objects
     .filter((object) => object !== original)
-    .map((object) => ({ object, copy: isolated(object, plan) as ApiObject | undefined }));
+    .map((object) => ({ object, copy: isolated(object, plan) }));
   const own = [{ podSelector: {} }];
   return {
     namespace: {
@@ -205,7 +204,10 @@ export function isolatedCopy(objects: readonly ApiObject[], plan: CopyPlan): Iso
     objects: copies.flatMap(({ copy }) =>
       copy === undefined
         ? []
-        : { ...copy, metadata: { ...copy.metadata, namespace: into, finalizers: [] } },
+        : {
+            ...copy,
+            metadata: { ...(copy as ApiObject).metadata, namespace: into, finalizers: [] },
+          },
     ),
     leftOut: copies
       .filter(({ copy }) => copy === undefined)

@@ -1,22 +1,13 @@
 // Prepares the restore of a lost cluster: shows what would come back, and makes the files that its first peer needs.
 
 import { claimFileName, readBackupLabel } from '../../actors/index.ts';
-import { confirm } from '../shell/confirmation.ts';
-import type { Invocation } from '../shell/command.ts';
-import { wrongUsage } from '../shell/failure.ts';
-import { openFolder } from './backup-folder.ts';
 import { hasImage, imagesIn } from './backup-images.ts';
-import { findBackup, restoreArgumentsOf, unlockBackup, type Backup } from './opened-backup.ts';
-import { neededPassphrase } from './passphrase-flags.ts';
-import { untilMsOf } from './volume-flags.ts';
+import { restoreArgumentsOf, type Backup } from './opened-backup.ts';
 
 export const STATE_FILE = 'state.backup';
 /** Among the stand-ins for a backup's claims: the command that has made them fills the claims. */
 export const STAND_IN_MARKER = 'stand-ins+';
 const READ_BYTES = 8 << 20;
-const QUESTION =
-  'If one of them is still running, single-writer pods will run twice.\n' +
-  'Are all of them permanently gone? Type yes: ';
 
 const section = (title: string, names: readonly string[]): string =>
   names.length === 0 ? '' : `${title}:\n${names.map((name) => `  ${name}\n`).join('')}`;
@@ -52,39 +43,14 @@ const zonesText = (zone: string, namespaces: readonly string[]): string =>
       '  to roll it back: skein zones accept NAMESPACE, in each other zone\n' +
       'Zones that still run release 0.2.0 roll back at once: upgrade them first.\n';
 
-type Prompting = Pick<Invocation, 'args' | 'terminal'>;
-
-/** The passphrase is asked for only if there is a backup. */
-export async function openLostCluster(
-  { args, terminal }: Prompting,
-  location: string,
-): Promise<Backup> {
-  const found = await findBackup(await openFolder(terminal, location), {
-    untilMs: untilMsOf(args),
-    zone: args.text('zone'),
-  });
-  return unlockBackup(found, await neededPassphrase(args, terminal));
-}
-
-/** Describes the backup, and has the user confirm that its machines are gone. */
-export async function confirmLoss({ args, terminal }: Prompting, backup: Backup): Promise<void> {
+/** What would come back, for the user who must confirm it. */
+export async function restorationText(backup: Backup): Promise<string> {
   const { cluster, zone, createdAt } = await readBackupLabel(backup.file);
   const machines = backup.manifest.peers.map(
     ({ name, addresses }) => `${name} ${addresses.join(' ')}`,
   );
-  terminal.err(
-    section(
-      `Cluster ${cluster} will be restored as of ${createdAt}, without its old machines`,
-      machines,
-    ),
-  );
-  terminal.err(contentsText(backup) + zonesText(zone, backup.federation.home));
-  if (args.isSet('yes') === true) return;
-  if (!terminal.isInteractive)
-    throw wrongUsage(
-      'Cannot ask for confirmation without a terminal: add --yes if the old machines are gone.',
-    );
-  await confirm(terminal, QUESTION);
+  const title = `Cluster ${cluster} will be restored as of ${createdAt}, without its old machines`;
+  return section(title, machines) + contentsText(backup) + zonesText(zone, backup.federation.home);
 }
 
 /** The encrypted file with the cluster's state. */

@@ -21,11 +21,11 @@ export async function fillPendingClaims(
   backup: Backup,
 ): Promise<number> {
   const { client, terminal } = context;
-  await loadImages(context, backup, imagesIn(backup), false);
+  const hasImages = await loadImages(context, backup, imagesIn(backup), false);
   const claims = await client.api.persistentVolumeClaims('').list();
   const pending = claims.filter(isRestorePending);
   if (pending.length === 0) terminal.out('No claim is waiting for its data.\n');
-  let exitCode: number = EXIT.done;
+  let exitCode: number = hasImages ? EXIT.done : EXIT.refused;
   for (const { metadata, spec } of pending) {
     const { namespace, name } = metadata;
     const claim = { namespace, name, volumeName: spec?.volumeName };

@@ -11,7 +11,8 @@ import {
 } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import type { ApiObject } from '../client/watch.ts';
-import { refused, unlessUnavailable } from '../shell/failure.ts';
+import { listLoadedImages } from '../images/image-upload.ts';
+import { refused, unlessMissing } from '../shell/failure.ts';
 import type { StorageContext } from '../storage/storage-context.ts';
 import { hasImage, imagesIn, loadImages } from './backup-images.ts';
 import { readBackupObjects } from './backup-objects.ts';
@@ -20,21 +21,12 @@ import { COPY_OF, isolatedCopy, type IsolatedCopy } from './isolated-copy.ts';
 import { copyOf, type Backup } from './opened-backup.ts';
 import { restoreObjects } from './restore-objects.ts';
 
-const CLUSTER_POLICIES = '/apis/policy.networking.k8s.io/v1alpha2/clusternetworkpolicies';
-
-interface ClusterPolicy {
-  readonly metadata: { readonly name: string };
-  readonly spec: {
-    readonly tier: string;
-    readonly egress?: readonly { readonly action: string }[];
-  };
-}
-
 export interface CopyRequest {
   readonly backup: Backup;
   readonly from: string;
   readonly into: string;
   readonly skipped: readonly string[];
+  readonly isBrief?: boolean;
   readonly labels?: Readonly<Record<string, string>>;
 }
 
@@ -45,7 +37,7 @@ export interface PlannedCopy extends CopyRequest, IsolatedCopy {
 
 /** Why a pod of the copy could connect to the outside. Undefined if none could. */
 async function isolationGap(
-  { api, json }: Client,
+  { api }: Client,
   objects: readonly ApiObject[],
 ): Promise<string | undefined> {
   const open = (await api.peers.list()).filter(
@@ -54,10 +46,8 @@ async function isolationGap(
   );
   if (open.length > 0)
     return `${open.map(({ metadata }) => metadata.name).join(', ')} would not enforce its network policy. That takes this release, containerd, nftables and root: see skein doctor`;
-  const policies = await unlessUnavailable(
-    json<{ readonly items: readonly ClusterPolicy[] }>({ path: CLUSTER_POLICIES }),
-  );
-  const overriding = policies?.items.find(
+  const policies = await unlessMissing(api.clusterNetworkPolicies.list());
+  const overriding = policies?.find(
     ({ spec }) => spec.tier === 'Admin' && spec.egress?.some(({ action }) => action === 'Accept'),
   );
   if (overriding !== undefined)
@@ -65,12 +55,7 @@ async function isolationGap(
   for (const object of objects) {
     const { runtimeClassName: name } =
       (object.kind === 'Pod' ? (object as object as Pod).spec : podSpecOf(object)) ?? {};
-    const found =
-      name === undefined
-        ? undefined
-        : await json<{ readonly handler: string }>({
-            path: `/apis/node.k8s.io/v1/runtimeclasses/${name}`,
-          });
+    const found = name === undefined ? undefined : await api.runtimeClasses.find(name);
     if (found?.handler === 'process')
       return `${object.metadata?.name} runs as a process of its machine: leave it out with --skip`;
   }
@@ -93,10 +78,15 @@ export async function planCopy(
     if (kind !== 'PersistentVolumeClaim' || copyOf(backup, claim) === undefined) continue;
     if ((await chainOf(backup, claim)).format === 'snapshots') ofSnapshots.add(claim.name);
   }
-  // The images of a namespace may be private to it.
+  // The original may unload its images, or have them to itself. A brief copy avoids further names in the engines.
+  const loaded = request.isBrief === true ? await listLoadedImages(client) : [];
+  const isShared = ({ name, digest, isPrivate }: BackedUpImage): boolean =>
+    isPrivate !== true && loaded.some((one) => one.image === name && one.digest === digest);
   const renamed = (name: string): string =>
     namespaceOfImage(name) === from ? name.replace(imagePrefixOf(from), imagePrefixOf(into)) : name;
-  const saved = imagesIn(backup, from).filter((image) => hasImage(backup, image));
+  const saved = imagesIn(backup, from).filter(
+    (image) => hasImage(backup, image) && !isShared(image),
+  );
   const isSaved = (image: string): boolean =>
     saved.some(
       ({ name, digest }) =>
@@ -137,7 +127,8 @@ export async function startCopy(
 ): Promise<void> {
   const policies = context.client.api.networkPolicies(into);
   if ((await policies.find(policy.metadata!.name!)) === undefined) await policies.create(policy);
-  await loadImages(context, backup, images, false);
+  if (!(await loadImages(context, backup, images, false)))
+    throw refused(`The copy in namespace ${into} lacks an image.`);
   const [failure] = await restoreObjects(context, objects, {
     backup,
     from,

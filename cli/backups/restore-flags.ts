@@ -1,23 +1,23 @@
-// The flags of `skein up --restore` and `skein install --restore`, which restore a lost cluster on this machine.
+// The flags and prompts of `--restore`, with which `up`, `install` and `machines add` restore a lost cluster.
 
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { volumeFolder, type HostOptions } from '../../actors/index.ts';
 import type { Invocation } from '../shell/command.ts';
+import { confirm } from '../shell/confirmation.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
-import { isBucket } from './backup-folder.ts';
+import { isBucket, openFolder } from './backup-folder.ts';
 import {
-  confirmLoss,
-  openLostCluster,
   readStateFile,
+  restorationText,
   STAND_IN_MARKER,
   standInsOf,
   STATE_FILE,
 } from './lost-cluster.ts';
-import type { Backup } from './opened-backup.ts';
-import { passphraseFlag } from './passphrase-flags.ts';
-import { atFlag } from './volume-flags.ts';
+import { findBackup, unlockBackup, type Backup } from './opened-backup.ts';
+import { neededPassphrase, passphraseFlag } from './passphrase-flags.ts';
+import { atFlag, untilMsOf } from './volume-flags.ts';
 
 /** In the data directory: the part of a backup that the first start reads. */
 export const STAGED_BACKUP = 'restored-backup';
@@ -31,6 +31,35 @@ export const restoreFlags: FlagDefinitions = {
   ...passphraseFlag,
   yes: { help: 'with --restore: confirm that the old machines are permanently gone' },
 };
+
+const QUESTION =
+  'If one of them is still running, single-writer pods will run twice.\n' +
+  'Are all of them permanently gone? Type yes: ';
+
+type Prompting = Pick<Invocation, 'args' | 'terminal'>;
+
+/** The passphrase is asked for only if there is a backup. */
+export async function openLostCluster(
+  { args, terminal }: Prompting,
+  location: string,
+): Promise<Backup> {
+  const found = await findBackup(await openFolder(terminal, location), {
+    untilMs: untilMsOf(args),
+    zone: args.text('zone'),
+  });
+  return unlockBackup(found, await neededPassphrase(args, terminal));
+}
+
+/** Describes the backup, and has the user confirm that its machines are gone. */
+export async function confirmLoss({ args, terminal }: Prompting, backup: Backup): Promise<void> {
+  terminal.err(await restorationText(backup));
+  if (args.isSet('yes') === true) return;
+  if (!terminal.isInteractive)
+    throw wrongUsage(
+      'Cannot ask for confirmation without a terminal: add --yes if the old machines are gone.',
+    );
+  await confirm(terminal, QUESTION);
+}
 
 /** `backup` is present if this command is to fill the claims. */
 export type RestoringOptions = HostOptions & { readonly backup?: Backup | undefined };
@@ -56,7 +85,7 @@ async function localFileOf(backup: Backup, dataDirectory: string): Promise<strin
  * nor confirmation.
  */
 export async function withRestoration(
-  invocation: Pick<Invocation, 'args' | 'terminal'>,
+  invocation: Prompting,
   options: HostOptions,
 ): Promise<RestoringOptions> {
   const given = invocation.args.text('restore');

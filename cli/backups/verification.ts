@@ -134,6 +134,7 @@ async function tryCopy(
     into,
     skipped: options.skipped,
     labels,
+    isBrief: true,
   });
   await assertComplete(copy);
   await namespaces.create(asTemporary(copy.namespace as object, 'verification'));

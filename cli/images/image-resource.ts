@@ -22,7 +22,7 @@ const resourceOf = (images: Api['loadedImages'], options: RequestOptions = {}): 
 });
 
 /** Each zone has its own loaded images, also for a spread namespace. */
-const imagesOfNamespace = ({ api }: Client, namespace: string): ImageResource =>
+export const imagesOfNamespace = ({ api }: Client, namespace: string): ImageResource =>
   resourceOf(api.namespaceImages(namespace), { isOfOwnZone: true });
 
 /** Runs `work` with the zone's images, and if that is forbidden, again with those of the namespace. */

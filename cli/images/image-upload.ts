@@ -9,7 +9,7 @@ import { namespaceOfImage, type BlobStatus, type ReplicaStatus } from '../../act
 import type { Client } from '../client/client.ts';
 import { CommandFailure } from '../shell/failure.ts';
 import { throwIfInterrupted, type ArchivedBlob, type ArchivedImage } from './image-archive.ts';
-import { withImageResource, type ImageResource } from './image-resource.ts';
+import { imagesOfNamespace, withImageResource, type ImageResource } from './image-resource.ts';
 import { waitFor } from '../client/waiting.ts';
 
 /** In base64, a chunk is still within the API's limit for a body. */
@@ -147,6 +147,10 @@ export const uploadImage = (
   withImageResource(client, namespaceOfImage(name), (images) =>
     uploadTo(client, images, image, name, interrupted),
   );
+
+/** Through its namespace, so that the pods of others cannot use it. */
+export const uploadPrivateImage: typeof uploadImage = (client, image, name, interrupted) =>
+  uploadTo(client, imagesOfNamespace(client, namespaceOfImage(name)!), image, name, interrupted);
 
 /**
  * The names are fully qualified: `docker.io/library/app:1`. A user who may not list the zone's images gets those of

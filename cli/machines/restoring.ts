@@ -62,7 +62,7 @@ export async function finishRestoration(
   { backup }: Restoration,
 ): Promise<void> {
   if ((await fillPendingClaims(context, backup)) !== EXIT.done)
-    throw refused('The cluster is restored, but claims still wait for their data.');
+    throw refused('The cluster is restored, but not all of its data.');
   const problem = await awaitWorkloads(context, '', START_TIMEOUT_MS);
   if (problem !== undefined)
     throw refused(`The cluster is restored, but ${problem}. See skein doctor.`);

@@ -93,7 +93,10 @@ describe('a backup with volumes on containerd', function () {
       ({ out }) => out.includes('Last: '),
     );
     const [, folder] = readdirSync(scheduled);
-    assert.deepEqual(readdirSync(join(scheduled, folder!)).filter(isCopy), ['shop.data-db-0', 'shop.data-db-1']);
+    assert.deepEqual(readdirSync(join(scheduled, folder!)).filter(isCopy), [
+      'shop.data-db-0',
+      'shop.data-db-1',
+    ]);
   });
 
   it('reports a torn copy everywhere, and keeps the good one', async () => {
@@ -107,7 +110,9 @@ describe('a backup with volumes on containerd', function () {
     const busy = join(directory, 'busy');
     cpSync(scheduled, busy, { recursive: true });
     const [good] = readdirSync(busy);
-    await insist(() => skein('backup', 'schedule', busy, '--volumes', '--keep=1', '--max-pause=0', passphrase));
+    await insist(() =>
+      skein('backup', 'schedule', busy, '--volumes', '--keep=1', '--max-pause=0', passphrase),
+    );
     const status = await eventually(
       () => skein('backup', 'schedule'),
       ({ out }) => out.includes('Last: '),
@@ -125,11 +130,24 @@ describe('a backup with volumes on containerd', function () {
   it('freezes a writer, and runs its hook', async () => {
     const file = join(directory, 'frozen.backup');
     const backUp = () => skein('backup', file, '--volumes', passphrase);
-    const annotate = (value: string) => insist(() => skein('annotate', '--overwrite', '-n', 'shop', 'pod/db-0', `pre.hook.backup.velero.io/command=${value}`));
+    const annotate = (value: string) =>
+      insist(() =>
+        skein(
+          'annotate',
+          '--overwrite',
+          '-n',
+          'shop',
+          'pod/db-0',
+          `pre.hook.backup.velero.io/command=${value}`,
+        ),
+      );
     await annotate('["sh", "-c", "echo no room >&2; exit 3"]');
     const failed = await backUp();
     assert.equal(failed.code, 1);
-    assert.match(failed.err, /data-db-0: the pre-backup hook of pod db-0 failed: exit code 3: no room/);
+    assert.match(
+      failed.err,
+      /data-db-0: the pre-backup hook of pod db-0 failed: exit code 3: no room/,
+    );
     await annotate('["cp", "/data/rows", "/data/dump"]');
     assert.match((await backUp()).err, /data-db-0: its pods were frozen for .*; it has the dump/);
     assert.equal(await inPod('cd /data; kill $(cat writer); cat dump'), 'kept\n');

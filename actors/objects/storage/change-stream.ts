@@ -104,13 +104,13 @@ export const summaryFrame = (summary: ChangesSummary): Buffer =>
     failure: shortened(summary.failure),
   });
 
-const parseFixed = <T>(frame: Buffer): T =>
-  JSON.parse(frame.toString('utf8', FRAME_HEAD_BYTES, FIXED_FRAME_BYTES)) as T;
+const parseFixed = (frame: Buffer): unknown =>
+  JSON.parse(frame.toString('utf8', FRAME_HEAD_BYTES, FIXED_FRAME_BYTES));
 
 function parseSummary(frame: Buffer): ChangesSummary {
   const head = frameHead(FRAME.summary, FIXED_FRAME_BYTES - FRAME_HEAD_BYTES);
   if (!frame.subarray(0, FRAME_HEAD_BYTES).equals(head)) throw new Error('the stream ended early');
-  const summary = parseFixed<ChangesSummary>(frame);
+  const summary = parseFixed(frame) as ChangesSummary;
   if (summary.failure !== undefined) throw new Error(summary.failure);
   return summary;
 }
@@ -141,7 +141,7 @@ export async function peekHeader(source: AsyncIterable<Uint8Array>): Promise<Pee
     await chunks.return?.();
     parseSummary(start);
   }
-  const header = start[0] === FRAME.header ? parseFixed<ChangesHeader>(start) : undefined;
+  const header = start[0] === FRAME.header ? (parseFixed(start) as ChangesHeader) : undefined;
   return { header, bytes: bytes(), close: async () => chunks.return?.() };
 }
 

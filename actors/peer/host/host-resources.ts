@@ -11,7 +11,7 @@ import type { HostAdmission } from './pki/joining.ts';
 import { skeinResources } from '../../resources/skein-resources.ts';
 import { version } from '../version.ts';
 import type { Prepared } from './host-preparation.ts';
-import { blobReader } from '../backup/image-blobs.ts';
+import { blobReader } from '../../resources/backup/image-blobs.ts';
 
 export const backupSource = (
   { credentials, clock }: Prepared,

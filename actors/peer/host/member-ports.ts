@@ -17,7 +17,7 @@ import { machinePorts } from './host-adapters.ts';
 import { machineApi } from './host-api.ts';
 import { claimAddress, hasKubelet } from './host-machine.ts';
 import type { Prepared } from './host-preparation.ts';
-import { blobReader } from '../backup/image-blobs.ts';
+import { blobReader } from '../../resources/backup/image-blobs.ts';
 import { backupSource, resourcesOf } from './host-resources.ts';
 import { createMemberTransport } from './host-transport.ts';
 import type { PeerEnd } from './peer-end.ts';

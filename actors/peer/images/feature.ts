@@ -23,7 +23,7 @@ import { loadedImagesResource } from '../../resources/images/loaded-image-resour
 import { podImageResource } from '../../resources/images/pod-image-resource.ts';
 import { namespaceImagesResource } from '../../resources/images/namespace-image-resource.ts';
 import { imageSettingsResource } from '../../resources/images/settings-resource.ts';
-import { fetchLoadedBlob, serveImagesToZones } from './zone-images.ts';
+import { fetchLoadedBlob, serveImagesToZones } from '../../resources/images/zone-blobs.ts';
 
 export const imagesFeature: Feature = {
   recordRules: ({ view }) => [imageSettingsRule, knownImagesRule(view), loadedImagesRule],

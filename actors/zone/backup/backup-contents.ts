@@ -56,11 +56,12 @@ export function backedUpImages(
         known.length === 0
           ? []
           : [...imageNamesIn(view, namespace)].flatMap((image) => imageAmong(known, image) ?? []);
-      return [...new Set(used)].map(({ name, digest, blobs }) => ({
+      return [...new Set(used)].map(({ name, digest, blobs, isPrivate }) => ({
         name,
         digest,
         blobs,
         namespace,
+        ...(isPrivate && { isPrivate }),
       }));
     });
 }

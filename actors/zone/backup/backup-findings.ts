@@ -3,7 +3,7 @@
 import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
 import type { BackupFinding, BackupProblem } from '../../objects/health/backup-problem.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import { verificationOf } from '../../objects/storage/backup-verification.ts';
+import { VERIFICATION, verificationOf } from '../../objects/storage/backup-verification.ts';
 import { isGeoVolume } from '../../objects/storage/geo-volumes.ts';
 import { isBackedUp } from './backup-contents.ts';
 import { gapRemedy, gapText, isFault, lacksData } from './backup-gaps.ts';
@@ -55,7 +55,7 @@ function verificationFindings(view: Objects, nowMs: number): readonly BackupFind
       return {
         isFault: true,
         sentence: `the last verification of the backup of ${name} failed: ${last.failure}`,
-        remedy: `fix the cause, and run ${command} again`,
+        remedy: `fix the cause, and run ${command} again; to drop the result, skein annotate namespace ${name} ${VERIFICATION}-`,
       };
     const ageMs = nowMs - Date.parse(last.at);
     const isLate = last.everySeconds !== undefined && ageMs > last.everySeconds * 1_000 + GRACE_MS;

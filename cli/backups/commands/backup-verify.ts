@@ -32,7 +32,9 @@ async function namespacesWithClaims({ api }: Client): Promise<readonly string[]>
 
 async function verify({ args, terminal, session }: Invocation): Promise<number> {
   const [given, ...more] = args.positionals;
-  const [workload, named, command] = [args.text('in'), args.text('namespace'), args.rest];
+  const workload = args.text('in');
+  const named = args.text('namespace');
+  const command = args.rest;
   if (more.length > 0)
     throw wrongUsage('Name one backup, directory or bucket. The command of a check follows --.');
   if ((workload === undefined) !== (command.length === 0))

@@ -111,16 +111,20 @@ async function restoreInPlace(
   const hasWorkload = objects.some(
     (object) => object.kind === 'Pod' || podSpecOf(object) !== undefined,
   );
-  // A backup without volumes has no images, and says so only where that matters: for a lost cluster.
-  if (hasWorkload && !isDryRun && backup.chosen.files.size > 0)
-    await loadImages(context, backup, imagesIn(backup, namespace), overwrites);
+  const wantsImages = hasWorkload && !isDryRun && backup.chosen.files.size > 0;
+  const hasImages = await loadImages(
+    context,
+    backup,
+    wantsImages ? imagesIn(backup, namespace) : [],
+    overwrites,
+  );
   const [failure] = await restoreObjects(context, objects, {
     backup,
     isDryRun,
     overwrites,
     replaces: args.isSet('replace') === true,
   });
-  return failure?.exitCode ?? EXIT.done;
+  return failure?.exitCode ?? (hasImages ? EXIT.done : EXIT.refused);
 }
 
 async function restore(invocation: Invocation): Promise<number | void> {

@@ -1,12 +1,26 @@
 // The API resources for networks, DNS and ingress.
 
-import { skeinCollection, type SendJson, type WithNewerStatus } from './collection.ts';
+import {
+  createCollection,
+  skeinCollection,
+  type SendJson,
+  type WithNewerStatus,
+} from './collection.ts';
 import type {
   DnsSettingsObject,
   DomainObject,
   IngressSetting,
   NetworkObject,
 } from '../../../actors/index.ts';
+
+/** The used fields of a custom resource that each zone has. */
+export interface ClusterPolicy {
+  readonly metadata: { readonly name: string };
+  readonly spec: {
+    readonly tier: string;
+    readonly egress?: readonly { readonly action: string }[];
+  };
+}
 
 export const networkResources = (send: SendJson) => ({
   networks: skeinCollection<WithNewerStatus<NetworkObject, 'willGrow' | 'notGiven'>>(
@@ -17,4 +31,13 @@ export const networkResources = (send: SendJson) => ({
   dnsSettings: skeinCollection<DnsSettingsObject>(send, 'DNSSettings', 'dnssettings'),
   delegatedDomains: skeinCollection<DomainObject>(send, 'DelegatedDomain', 'delegateddomains'),
   ingressSettings: skeinCollection<IngressSetting>(send, 'IngressSetting', 'ingresssettings'),
+  clusterNetworkPolicies: createCollection<ClusterPolicy>(
+    send,
+    {
+      apiVersion: 'policy.networking.k8s.io/v1alpha2',
+      kind: 'ClusterNetworkPolicy',
+      plural: 'clusternetworkpolicies',
+    },
+    '',
+  ),
 });

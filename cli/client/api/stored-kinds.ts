@@ -32,6 +32,7 @@ export function storedKinds(send: SendJson) {
     cronJobs: kindAt('batch/v1', 'CronJob', 'cronjobs'),
     leases: kindAt('coordination.k8s.io/v1', 'Lease', 'leases'),
     networkPolicies: kindAt('networking.k8s.io/v1', 'NetworkPolicy', 'networkpolicies'),
+    runtimeClasses: kindAt('node.k8s.io/v1', 'RuntimeClass', 'runtimeclasses')(''),
     ingresses: kindAt('networking.k8s.io/v1', 'Ingress', 'ingresses'),
     ingressClasses: kindAt('networking.k8s.io/v1', 'IngressClass', 'ingressclasses')(''),
     endpointSlices: kindAt('discovery.k8s.io/v1', 'EndpointSlice', 'endpointslices'),

@@ -7,8 +7,7 @@ import { openSession, type Session } from '../../client/session.ts';
 import { parsePassedFlags } from '../service/service-flags.ts';
 import { removeMachines } from '../removing.ts';
 import { rebootMachines } from '../rebooting.ts';
-import { confirmLoss, openLostCluster } from '../../backups/lost-cluster.ts';
-import { restoreFlags } from '../../backups/restore-flags.ts';
+import { confirmLoss, openLostCluster, restoreFlags } from '../../backups/restore-flags.ts';
 import { addMachines } from '../adding.ts';
 import { secondsFlag } from '../../shell/argument-checks.ts';
 

@@ -45,7 +45,9 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     'eviction',
     'zones grow',
   ],
-  'It needs a kernel that enforces network policies, and changes only its own copy.': ['backup verify'],
+  'It needs a kernel that enforces network policies, and changes only its own copy.': [
+    'backup verify',
+  ],
   'It is the first step of `deploy`, and changes no service.': ['compose pull'],
   'It needs tar in a container, which is not simulated.': ['volumes import', 'volumes export'],
   "It is one write, and has no effect on an owner's site, which has the newest format level.": [

@@ -72,8 +72,10 @@ async function openObject(ask: S3Request, key: string): Promise<ReadableFile> {
   return {
     read: async (offset, length) => {
       const end = Math.min(offset + length, first.totalBytes);
-      if (offset < start || offset > start + cached.length)
-        [start, cached] = [offset, Buffer.alloc(0)];
+      if (offset < start || offset > start + cached.length) {
+        start = offset;
+        cached = Buffer.alloc(0);
+      }
       while (start + cached.length < end) {
         rangeBytes = Math.min(PART_BYTES, 4 * rangeBytes);
         const { body, etag } = await ask('GET', key, {}, undefined, {
@@ -82,7 +84,8 @@ async function openObject(ask: S3Request, key: string): Promise<ReadableFile> {
         });
         if (etag !== first.etag || body.length === 0)
           throw new Error(`${key} has changed while it was read`);
-        [start, cached] = [offset, Buffer.concat([cached.subarray(offset - start), body])];
+        cached = Buffer.concat([cached.subarray(offset - start), body]);
+        start = offset;
       }
       return cached.subarray(offset - start, Math.max(offset, end) - start);
     },

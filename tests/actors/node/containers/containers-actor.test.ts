@@ -478,6 +478,9 @@ describe('the containers actor', () => {
     });
     const isReady = (): boolean => conditionOf(world.pod('web'), 'Ready') === 'True';
     assert.ok(await world.until(isReady));
+    world.isFrozen = true;
+    for (failing of ['/ready', '/live']) assert.ok(!(await world.until(() => !isReady(), 10_000)));
+    world.isFrozen = false;
     failing = '/ready';
     assert.ok(await world.until(() => !isReady(), 4_000));
     assert.equal(world.host.starts().size, 1);

@@ -38,6 +38,8 @@ export interface World {
   manifests: readonly StaticFile[] | undefined;
   /** What keeps the volumes of pods; undefined: they have none. */
   volumes: PodVolumes | undefined;
+  /** Whether all containers count as frozen for a backup. */
+  isFrozen?: boolean;
   /** How long the engine's list of all containers takes to arrive. */
   listingMs: number;
   /** How long changes take to reach the actor, while its view already has them. */
@@ -116,7 +118,7 @@ export function createWorld(seed: string, faults: ContainerFaults = noFaults): W
       peer = simulation.peer('peer');
     },
     boot: () => {
-      driver = host.driver();
+      driver = { ...host.driver(), watchFreezes: () => () => world.isFrozen === true };
       log = createRingLogger(peer.clock);
       system = createActorSystem({
         peer: 'peer',

@@ -2,6 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { withExpected, type BackupGap } from '../../../../actors/zone/backup/backup-gaps.ts';
+import { VERIFICATION } from '../../../../actors/index.ts';
+import { viewOf } from '../../objects/view-of.ts';
 import { backupProblemOf } from '../../../../actors/zone/backup/backup-findings.ts';
 import {
   fileName,
@@ -70,5 +72,24 @@ describe('the schedule of backups', () => {
     assert.deepEqual(faultsOf(withExpected([{ ...moved, reason: 'torn' }], undefined)), [true]);
     assert.equal(faultsOf([{ ...moved, reason: 'unbound' }]), undefined);
     assert.equal(faultsOf([{ ...moved, isCovered: true }]), undefined);
+  });
+
+  it('reports a verification that has failed, or is overdue once it has an interval', () => {
+    const faultsOf = (result: object, nowMs: number): readonly boolean[] | undefined => {
+      const annotations = {
+        [VERIFICATION]: JSON.stringify({ at: new Date(0).toISOString(), seconds: 9, ...result }),
+      };
+      const view = viewOf([
+        { kind: 'Namespace', object: { metadata: { name: 'shop', annotations } } },
+      ]);
+      return backupProblemOf(view, { get: () => undefined }, nowMs).others?.map(
+        ({ isFault }) => isFault,
+      );
+    };
+    const hourMs = 3_600_000;
+    assert.deepEqual(faultsOf({}, 1_000 * hourMs), []);
+    assert.deepEqual(faultsOf({ failure: 'the check exited with 1' }, 0), [true]);
+    assert.deepEqual(faultsOf({ everySeconds: 86_400 }, 25 * hourMs), []);
+    assert.deepEqual(faultsOf({ everySeconds: 86_400 }, 26 * hourMs), [true]);
   });
 });

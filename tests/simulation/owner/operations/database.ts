@@ -65,6 +65,9 @@ export function watchDatabase(world: OwnerWorld, machines: InstalledMachines): D
     writes: () => acknowledged,
     keepOnly: (writes) => (acknowledged = writes),
     recordWrites: (isOn) => (isRecording = isOn),
-    has: async (write) => writers().some(({ machine, path }) => machines.of(machine.member).files.read(path)?.includes(write)),
+    has: async (write) =>
+      writers().some(({ machine, path }) =>
+        machines.of(machine.member).files.read(path)?.includes(write),
+      ),
   };
 }

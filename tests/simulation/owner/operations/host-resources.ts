@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { ExtraResources } from '../../../../actors/api/extra-resources.ts';
 import { formatBehalf } from '../../../../actors/objects/store/write-origin.ts';
-import { blobReader } from '../../../../actors/peer/backup/image-blobs.ts';
+import { blobReader } from '../../../../actors/resources/backup/image-blobs.ts';
 import { backups } from '../../../../actors/resources/backup/backup-resource.ts';
 import type { PeerParts } from '../../../../actors/resources/peer-parts.ts';
 import { skeinResources } from '../../../../actors/resources/skein-resources.ts';
@@ -47,7 +47,13 @@ export const hostResources = (parts: PeerParts, host: Host): ExtraResources => [
     requestRotation: notSimulated,
     removePeer: (name, behalf) => removePeer(name, parts, host.clock, behalf),
   }),
-  backups({ ...host, parts, authority: () => AUTHORITY, holderApi: () => undefined, readBlob: blobReader(parts, () => parts.work, host.clock) }),
+  backups({
+    ...host,
+    parts,
+    authority: () => AUTHORITY,
+    holderApi: () => undefined,
+    readBlob: blobReader(parts, () => parts.work, host.clock),
+  }),
 ];
 
 /** Writes at the zone's leader, which may write anything. Resolves with whether that succeeded. */

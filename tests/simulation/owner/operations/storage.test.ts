@@ -60,13 +60,64 @@ describe("a database's volume on simulated machines", () => {
     runOnSite({ aws: 1, office: 1, paris: 1 }, async ({ skein, write, database }) => {
       await skein('deploy');
       await database.expectWriting();
-      assert.match(await skein('protect shop --survive zone'), /copied to a geo-replicated volume/);
+      write('passphrase', 'a passphrase of some length');
+      // Simulated zones have no DNS Service, for which real ones create that namespace.
+      for (const zone of ['aws', 'office', 'paris'])
+        await skein('create namespace kube-system', { zone });
+      await skein('create secret generic keys -n kube-system --from-literal AWS_REGION=north');
+      const schedule = (bucket: string, zone = 'aws'): Promise<string> =>
+        skein(`backup schedule s3://${bucket} --volumes --secret kube-system/keys ${PASSPHRASE}`, {
+          zone,
+        });
+      assert.doesNotMatch(await schedule('first'), /Zone/);
+      const protection = await skein('protect shop --survive zone');
+      assert.match(protection, /copied to a geo-replicated volume/);
+      assert.match(protection, /Zone paris .* gets the schedule and the bucket's credentials/);
+      assert.match(await schedule('second'), /Zone office .*\nZone paris /);
+      assert.match(
+        await skein('backup schedule', { zone: 'paris' }),
+        /s3:..second, .* zones aws, office, paris/,
+      );
+      assert.match(
+        await skein('get secret skein-backup-bucket -n kube-system -o json', { zone: 'paris' }),
+        /AWS_REGION/,
+      );
+      await skein(`backup schedule /own --volumes ${PASSPHRASE}`, { zone: 'office' });
+      assert.match(await skein('backup schedule'), /s3:..second/);
+      assert.match(await schedule('third'), /Zone office keeps its own schedule/);
+      await skein('backup schedule --off');
+      assert.match(await skein('backup schedule', { zone: 'office' }), /to .own/);
       assert.match(await skein('move shop --to paris'), /nothing was lost/);
       await database.expectWriting();
       assert.equal(database.machine(), 'paris-p01');
       write('Dockerfile', 'CMD simulate polite memory=20\n');
       assert.match(await skein('deploy'), /update +web: image/);
       await database.expectWriting();
+    }));
+
+  it('loses the namespace of a killed verification, whose volume skips the trash', () =>
+    runOnSite({ aws: 1 }, async ({ skein, write, world }) => {
+      const metadata = {
+        name: 'copy',
+        namespace: 'copy',
+        labels: { [TEMPORARY_LABEL]: 'verification' },
+      };
+      const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } };
+      const items = [
+        asTemporary(
+          { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'copy' } },
+          'verification',
+        ),
+        { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec },
+        holderPod({ ...metadata, claim: 'copy', isReadOnly: false, node: undefined }),
+      ];
+      write('copy.json', JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+      await skein('create -f copy.json');
+      await world.sleep(170);
+      assert.match(await skein('volumes'), /copy/);
+      await world.sleep(30);
+      for (const list of ['get namespaces', 'volumes', 'volumes trash'])
+        assert.doesNotMatch(await skein(list), /\bcopy\b/);
     }));
 
   it('loses the temporary claim of a killed backup when the Lease that owns it expires', () =>

@@ -90,7 +90,11 @@ async function removeStale(directory: string): Promise<void> {
 /** The index is on the disk before its backup is complete, because a truncated one would corrupt the next backup. */
 async function keepIndex(index: string, folder: string, { id, parent }: IndexNames): Promise<void> {
   const file = await open(index, 'r');
-  await file.sync().finally(() => file.close());
+  try {
+    await file.sync();
+  } finally {
+    await file.close();
+  }
   await mkdir(folder, { recursive: true });
   await rename(index, join(folder, id));
   // The parent stays, since this backup may still fail.

@@ -68,7 +68,8 @@ function pinPath({ root }: Filling, path: string): number | undefined {
 /** Undefined if the path's directory does not exist. */
 function locate(filling: Filling, path: string): Buffer | undefined {
   const slash = path.lastIndexOf('/');
-  const [parent, name] = [path.slice(0, Math.max(0, slash)), path.slice(slash + 1)];
+  const parent = path.slice(0, Math.max(0, slash));
+  const name = path.slice(slash + 1);
   if (name === '' || name === '.' || name === '..')
     throw new Error(`the backup has the invalid path ${JSON.stringify(path)}`);
   if (filling.parent?.path !== parent) {
@@ -76,7 +77,10 @@ function locate(filling: Filling, path: string): Buffer | undefined {
     filling.parent = undefined;
     const descriptor = pinPath(filling, parent);
     if (descriptor === undefined) return undefined;
-    if (!fstatSync(descriptor).isDirectory()) return void closeSync(descriptor);
+    if (!fstatSync(descriptor).isDirectory()) {
+      closeSync(descriptor);
+      return undefined;
+    }
     filling.parent = { path: parent, descriptor };
   }
   return inDirectory(filling.parent.descriptor, name);
@@ -183,7 +187,7 @@ function applyData({ file, zeroed }: Filling, payload: Buffer): void {
     zeroed.add(file.change.path);
 }
 
-/** Skips a path that has been removed since, or has become a symbolic link. Closes nothing. */
+/** Skips a path that has been removed since, or has become a symbolic link. */
 function pinIfPresent(filling: Filling, path: string): number | undefined {
   const pinned = pinPath(filling, path);
   if (pinned === undefined || !fstatSync(pinned).isSymbolicLink()) return pinned;

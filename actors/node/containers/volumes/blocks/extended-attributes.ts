@@ -9,6 +9,8 @@ export const BATCH_LIMIT = 500;
 const SAVED = String.raw`^(user\.|trusted\.|security\.capability$|system\.posix_acl_)`;
 const FILE_LINE = /^# file: .*\/(\d+)$/;
 
+const isMissing = (error: NodeJS.ErrnoException | undefined): boolean => error?.code === 'ENOENT';
+
 /** The lines of the files that have attributes, by descriptor. Undefined if the machine lacks the program. */
 export function readAttributes(
   files: readonly number[],
@@ -18,7 +20,7 @@ export function readAttributes(
     encoding: 'latin1',
     maxBuffer: Infinity,
   });
-  if ((error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT') return undefined;
+  if (isMissing(error)) return undefined;
   if (error !== undefined) throw error;
   // A pod may remove an attribute meanwhile, and a file system may have none.
   const failure = stderr
@@ -40,7 +42,7 @@ export function writeAttributes(files: ReadonlyMap<number, readonly string[]>): 
   );
   const input = Buffer.from(dump.join(''), 'latin1');
   const { status, stderr, error } = spawnSync('setfattr', ['--restore=-'], { input });
-  if ((error as NodeJS.ErrnoException | undefined)?.code === 'ENOENT')
+  if (isMissing(error))
     throw new Error('the backup has extended attributes: install the package attr on this machine');
   if (status !== 0)
     throw new Error(

@@ -11,7 +11,9 @@ export type BlocksTask =
   | { readonly type: 'fill'; readonly root: string };
 
 // `process.stdout` and its like would make the pipes non-blocking.
-const [STDIN, STDOUT, STDERR] = [0, 1, 2];
+const STDIN = 0;
+const STDOUT = 1;
+const STDERR = 2;
 
 try {
   const task = JSON.parse(process.argv[2]!) as BlocksTask;

@@ -169,7 +169,8 @@ function examine(
 }
 
 function addEntry(pass: Pass, path: string, stats: Stats, old: IndexEntry | undefined): void {
-  const [type, version] = [typeOf(stats), versionOf(stats)];
+  const type = typeOf(stats);
+  const version = versionOf(stats);
   pass.hasChanged ||= old?.type !== type || old.version !== version;
   const isSettled = pass.settledMs !== undefined && stats.ctimeMs < pass.settledMs;
   pass.index.add({

@@ -160,8 +160,7 @@ function changeSomething(root: string, random: Random): void {
   }
 }
 
-describe('a chain of change streams', function () {
-  this.timeout(60_000);
+describe('a chain of change streams', () => {
   let [directory, volume] = ['', ''];
   let blocks: BlockArchives;
   let streams: Buffer[];

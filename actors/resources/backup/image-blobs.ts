@@ -1,9 +1,9 @@
 // Reads the blobs of loaded images for a backup, from whichever machine or zone has them.
 
 import { SkeinError, type Clock } from '../../../runtime/index.ts';
-import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
+import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import type { ReadBlob } from '../../zone/backup/image-backups.ts';
-import { fetchLoadedBlob } from '../images/zone-images.ts';
+import { fetchLoadedBlob } from '../images/zone-blobs.ts';
 
 export const blobReader = (
   parts: OpenedParts,

@@ -7,7 +7,7 @@ import { spreadOf } from '../../objects/federation/charter.ts';
 import { kindsReport } from '../../objects/federation/optional-kinds.ts';
 import { allSpreadImages } from '../../objects/federation/spread-images.ts';
 import type { OpenBlob } from '../../objects/images/engine-content.ts';
-import type { OpenedParts } from '../../resources/peer-parts.ts';
+import type { OpenedParts } from '../peer-parts.ts';
 
 type Dependencies = Pick<OpenedParts, 'store' | 'objects' | 'mesh' | 'federation'>;
 

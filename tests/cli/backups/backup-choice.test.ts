@@ -1,0 +1,70 @@
+// Which backup gives a claim its data.
+
+import assert from 'node:assert/strict';
+import { chooseCopies, type CopySearch } from '../../../cli/backups/backup-choice.ts';
+import type { ListedBackup } from '../../../cli/backups/backup-folder.ts';
+
+const HOUR_MS = 3_600_000;
+
+const backup = (cluster: string, hour: number, files: string, schedule = 'ours'): ListedBackup => ({
+  name: `${cluster}-${hour}`,
+  cluster,
+  timeMs: hour * HOUR_MS,
+  files: new Set([`schedule+${schedule}`, 'done+', ...files.split(' ').filter(Boolean)]),
+});
+
+const BACKUPS = [
+  backup('paris', 1, 'shop.db shop.files local.db'),
+  backup('paris', 2, 'shop.files torn+shop.files'),
+  backup('london', 2, 'shop.db local.db'),
+  backup('staging', 3, 'shop.db shop.files', 'theirs'),
+];
+
+function holders(search: Partial<CopySearch>): Record<string, string> {
+  const copies = chooseCopies({
+    backups: BACKUPS,
+    chosen: BACKUPS[1]!,
+    isNamed: false,
+    untilMs: undefined,
+    spread: ['shop'],
+    ...search,
+  });
+  return Object.fromEntries(
+    [...copies].map(([file, { backup: name, isTorn, lackedBy }]) => [
+      file,
+      [name, isTorn && 'torn', lackedBy && `not ${lackedBy}`].filter(Boolean).join(', '),
+    ]),
+  );
+}
+
+describe('the data of a claim', () => {
+  it('is its last good copy, from another zone only if its namespace is spread', () =>
+    assert.deepEqual(holders({}), {
+      'shop.db': 'london-2',
+      'shop.files': 'paris-1, not paris-2',
+      'local.db': 'paris-1, not paris-2',
+    }));
+
+  it('is no later than the time that was asked for', () =>
+    assert.deepEqual(holders({ chosen: BACKUPS[0]!, untilMs: HOUR_MS }), {
+      'shop.db': 'paris-1',
+      'shop.files': 'paris-1',
+      'local.db': 'paris-1',
+    }));
+
+  it('comes from a named backup even if it is torn, or from another zone at that time', () => {
+    assert.deepEqual(holders({ isNamed: true }), {
+      'shop.db': 'london-2',
+      'shop.files': 'paris-2, torn',
+    });
+    assert.deepEqual(holders({ isNamed: true, spread: [] }), { 'shop.files': 'paris-2, torn' });
+  });
+
+  it('is not missed by a backup that is still being written', () => {
+    const running = { ...backup('paris', 2, ''), files: new Set(['schedule+ours']) };
+    assert.equal(
+      holders({ backups: [BACKUPS[0]!, running], chosen: running })['shop.db'],
+      'paris-1',
+    );
+  });
+});
