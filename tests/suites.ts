@@ -143,6 +143,7 @@ export const PARTS: readonly Part[] = [
         'actors/node/storage/drbd/drbd-devices',
         'actors/node/storage/btrfs/btrfs-store',
         'actors/node/storage/moves/rsync-copier',
+        'actors/node/containers/volumes/change-streams',
       ],
       'e2e/*',
       // These need no root, but each takes more than five CPU seconds.

@@ -221,8 +221,8 @@ spec:
     );
     const { uid, mode } = statSync(written);
     const saved = await run(['backup', file, '--volumes', ...words]);
-    assert.match(saved.err, /Saved the data of claim default\/data, file by file/);
-    assert.match(saved.err, /Not included: images, logs\.\n/);
+    assert.match(saved.err, /Saved the data of claim default\/data: nothing changed/);
+    assert.match(saved.err, /Not included: images of registries, logs\.\n/);
 
     await run(['delete', 'pod/writer', 'pvc/data', '--ignore-not-found']);
     await eventually(

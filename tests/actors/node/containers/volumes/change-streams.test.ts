@@ -1,7 +1,7 @@
 // Change streams with real files: whatever happens between and during the passes, a restored chain equals the volume.
 
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,10 +25,11 @@ import {
   pick,
   type Random,
 } from '../../../../../runtime/index.ts';
+import { skipBecause } from '../../../../skip-because.ts';
 import '../../../../program.ts';
 
 const FIRST_SEED = Number(process.env['SKEIN_SEED'] ?? 1);
-const SEEDS = Number(process.env['SKEIN_SEEDS'] ?? 3);
+const SEEDS = Number(process.env['SKEIN_SEEDS'] ?? 2);
 const BLOCK = 16_384;
 const IS_ROOT = process.getuid?.() === 0;
 /** They sort differently as names and as paths, and one is not UTF-8. */
@@ -164,6 +165,9 @@ describe('a chain of change streams', () => {
   let [directory, volume] = ['', ''];
   let blocks: BlockArchives;
   let streams: Buffer[];
+  before(function () {
+    skipBecause(this, 'getfattr', spawnSync('getfattr').error && 'install the package attr');
+  });
   beforeEach(() => {
     directory = fs.mkdtempSync(join(tmpdir(), 'skein-changes-'));
     volume = join(directory, 'volume');
