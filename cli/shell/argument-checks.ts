@@ -29,7 +29,7 @@ export function secondsFlag(
   { allowsZero = false }: DurationOptions = {},
 ): number {
   const text = args.text(flag) ?? fallback;
-  const seconds = parseSeconds(text);
+  const seconds = text === '0' ? 0 : parseSeconds(text);
   if (seconds !== undefined && (seconds > 0 || allowsZero)) return seconds;
   throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not a time such as 90s, 15m or 7d.`);
 }

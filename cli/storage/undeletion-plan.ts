@@ -69,11 +69,11 @@ export function whyUnsettled(
   const awaited = pending.find(({ claim: of, isStandby }) =>
     isStandby
       ? of === `${namespace}/${name}` && unknown.length === 0
-      : of === `${namespace}/${claim}`,
+      : [`${namespace}/${claim}`, ''].includes(of),
   );
   return (
     awaited &&
-    `the volume of ${awaited.claim} on ${awaited.node} is not in the trash yet; --copy ID takes a copy that is`
+    `the volume of ${awaited.claim || 'a deleted claim'} on ${awaited.node} is not in the trash yet; --copy ID takes a copy that is`
   );
 }
 

@@ -53,12 +53,18 @@ describe('the scheduled backups of a namespace', function () {
     assert.equal(code, 0, err);
     return out;
   };
-  const exec = (namespace: string, script: string): Promise<Ran> => skein('exec', '-n', namespace, 'deploy/db', '--', 'sh', '-c', script);
-  const inShop = async (script: string): Promise<string> => (await insist(() => exec('shop', script))).out;
-  const claimFile = (index: number): string => join(folder, `${backups[index]!.name}.volumes`, 'shop.data');
+  const exec = (namespace: string, script: string): Promise<Ran> =>
+    skein('exec', '-n', namespace, 'deploy/db', '--', 'sh', '-c', script);
+  const inShop = async (script: string): Promise<string> =>
+    (await insist(() => exec('shop', script))).out;
+  const claimFile = (index: number): string =>
+    join(folder, `${backups[index]!.name}.volumes`, 'shop.data');
 
   async function untilBackup(): Promise<void> {
-    const status = await eventually(() => succeed('backup', 'schedule'), (text) => text.includes('Last: '));
+    const status = await eventually(
+      () => succeed('backup', 'schedule'),
+      (text) => text.includes('Last: '),
+    );
     const [, name = '', time = ''] = /^Last: (\S+) at (\S+),/m.exec(status)!;
     backups.push({ name, time });
   }
@@ -70,7 +76,13 @@ describe('the scheduled backups of a namespace', function () {
     writeFileSync(join(directory, 'passphrase'), 'a passphrase for tests');
     mkdirSync(folder);
     zone = await startMachineZone(1);
-    await insist(() => zone!.skein('peer-1', ['apply', '-f', '-'], manifest(zone!.machineOf('peer-1').image('busybox:1'))));
+    await insist(() =>
+      zone!.skein(
+        'peer-1',
+        ['apply', '-f', '-'],
+        manifest(zone!.machineOf('peer-1').image('busybox:1')),
+      ),
+    );
     await inShop('head -c 2000000 /dev/urandom > /data/large; echo first > /data/rows');
   });
   after(async () => {
@@ -87,13 +99,24 @@ describe('the scheduled backups of a namespace', function () {
     await insist(() => zone!.skein('peer-1', ['create', '-f', '-'], schedule));
     await untilBackup();
     const [first = 0, second = 0] = [0, 1].map((index) => statSync(claimFile(index)).size);
-    const isNewWeek = new Date(backups[0]!.time).getUTCDay() < new Date(backups[1]!.time).getUTCDay();
+    const isNewWeek =
+      new Date(backups[0]!.time).getUTCDay() < new Date(backups[1]!.time).getUTCDay();
     assert.ok(second < first / 100 || isNewWeek, `${first} and then ${second} bytes`);
     assert.equal((await succeed('restore', folder, '--list')).match(/ shop\/data$/gm)?.length, 2);
   });
 
   it('start a copy of an earlier time, which reaches nothing outside', async () => {
-    await succeed('restore', folder, '-n', 'shop', '--into', 'copy', '--at', backups[0]!.time, passphrase);
+    await succeed(
+      'restore',
+      folder,
+      '-n',
+      'shop',
+      '--into',
+      'copy',
+      '--at',
+      backups[0]!.time,
+      passphrase,
+    );
     assert.equal((await exec('copy', 'cat /data/rows')).out, 'first\n');
     const mail = `nc -w 2 ${await succeed('get', 'pod/mail', '-o', 'jsonpath={.status.podIP}')} 25`;
     assert.equal(await inShop(mail), 'hello\n');
@@ -110,12 +133,30 @@ describe('the scheduled backups of a namespace', function () {
   });
 
   it('are verified, until a file is damaged', async () => {
-    await succeed('backup', 'verify', '-n', 'shop', passphrase, '--in', 'db', '--', 'grep', 'second', '/data/rows');
-    assert.doesNotMatch((await succeed('get', 'namespaces')) + (await succeed('volumes', 'trash')), /verify/);
+    await succeed(
+      'backup',
+      'verify',
+      '-n',
+      'shop',
+      passphrase,
+      '--in',
+      'db',
+      '--',
+      'grep',
+      'second',
+      '/data/rows',
+    );
+    assert.doesNotMatch(
+      (await succeed('get', 'namespaces')) + (await succeed('volumes', 'trash')),
+      /verify/,
+    );
     truncateSync(claimFile(1), statSync(claimFile(1)).size - 1);
     const { code, err } = await skein('backup', 'verify', passphrase);
     assert.equal(code, 1);
     assert.match(err, /truncated/);
-    assert.match((await skein('doctor')).out, /^fault .*verification of the backup of shop failed/m);
+    assert.match(
+      (await skein('doctor')).out,
+      /^fault .*verification of the backup of shop failed/m,
+    );
   });
 });

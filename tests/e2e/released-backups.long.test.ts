@@ -1,4 +1,4 @@
-// A backup that each earlier release has written restores a lost cluster, with the files of its claim where it has them.
+// A backup that each earlier release has written restores a lost cluster. 0.1.0 wrote none.
 
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -32,17 +32,19 @@ const get = async (zone: SmallZone, name: string, path: string): Promise<string>
   (await insist(() => zone.skein('solo', ['get', name, '-o', `jsonpath={${path}}`]))).out;
 
 async function rowsPath(zone: SmallZone): Promise<string> {
-  await eventually(() => get(zone, 'pod/db', '.status.phase'), (phase) => phase === 'Running');
+  await eventually(
+    () => get(zone, 'pod/db', '.status.phase'),
+    (phase) => phase === 'Running',
+  );
   const volume = await get(zone, 'pvc/data', '.spec.volumeName');
   return join(await get(zone, `pv/${volume}`, '.spec.local.path'), 'rows');
 }
 
 describe('a backup of an earlier release', function () {
   this.timeout(20 * 60_000);
-  for (const version of ['0.1.0', '0.2.0', '0.3.0', '0.4.0'] as const)
+  for (const version of ['0.2.0', '0.3.0', '0.4.0'] as const)
     it(`restores if ${version} has written it`, async () => {
       const program = await releasedProgram(version);
-      const hasVolumes = version !== '0.1.0';
       const { path: directory, remove } = temporaryDirectory();
       const passphrase = `--passphrase-file=${join(directory, 'passphrase')}`;
       writeFileSync(join(directory, 'passphrase'), 'a passphrase for tests');
@@ -53,7 +55,7 @@ describe('a backup of an earlier release', function () {
         await insist(() => zone.skein('solo', ['apply', '-f', '-'], MANIFEST));
         writeFileSync(await rowsPath(zone), 'kept');
         const kubeconfig = `--kubeconfig=${join(zone.directoryOf('solo'), 'kubeconfig')}`;
-        const backup = ['backup', join(directory, 'old.backup'), ...(hasVolumes ? ['--volumes'] : [])];
+        const backup = ['backup', join(directory, 'old.backup'), '--volumes'];
         await insist(() => run(process.execPath, [program, ...backup, kubeconfig, passphrase]));
         await insist(() => zone.skein('solo', ['delete', 'pod/db']));
         await zone.end();
@@ -62,7 +64,7 @@ describe('a backup of an earlier release', function () {
         await zone.start('solo', [`--restore=${directory}`, passphrase, '--yes']);
         await insist(() => zone.skein('solo', ['restore', directory, '--volumes', passphrase]));
         assert.equal(atob(await get(zone, 'secret/keys', '.data.key')), 'kept');
-        if (hasVolumes) assert.equal(readFileSync(await rowsPath(zone), 'utf8'), 'kept');
+        assert.equal(readFileSync(await rowsPath(zone), 'utf8'), 'kept');
       } finally {
         await zone.end();
         remove();

@@ -22,7 +22,7 @@ export function startVolumeTrash({ options, ports, parts, node }: RunningPeer): 
   const { snapshotStore, replicaDevices } = pods;
   const trashes = [node.disk, snapshotStore, replicaDevices].flatMap((port) => port?.trash ?? []);
   const log = ports.log.child({ part: 'volumes' });
-  const trash = startNodeTrash({ ...shared, trashes, log }, system.spawn);
+  const trash = startNodeTrash({ ...shared, trashes, replicaDevices, log }, system.spawn);
   if (replicaDevices !== undefined) {
     const origins = replicaOrigins({ ...shared, view: objects.view, trash: replicaDevices.trash });
     spawnQueue(system.spawn, 'replica-origins', origins);

@@ -1,7 +1,7 @@
 // Reads the trash of a zone's nodes for an API request, and decides who may use each copy.
 
-import type { Store } from '../../../consensus/index.ts';
-import type { Mesh } from '../../../mesh/index.ts';
+import { levelWith, type Store } from '../../../consensus/index.ts';
+import type { Mesh, NodeFacts } from '../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../runtime/index.ts';
 import type { ExtraRequest } from '../../api/extra-resources.ts';
@@ -10,9 +10,11 @@ import type { NodeTrash } from '../../node/storage/trash/node-trash.ts';
 import {
   handleTrashRequest,
   requestTrash,
+  type TrashListing,
   type TrashRequest,
 } from '../../node/storage/trash/trash-protocol.ts';
 import { memberOfNode } from '../../objects/node-member.ts';
+import { supportedLevel } from '../../objects/supported-level.ts';
 import type { Objects } from '../../objects/objects.ts';
 import type { TrashEntry } from '../../objects/storage/volume-trash.ts';
 
@@ -26,14 +28,15 @@ export interface TrashDependencies {
   readonly random: Random;
 }
 
-export const isBeforeTrash = (version: string | undefined): boolean =>
-  /^0\.[0-4]\./.test(version ?? '');
+/** The trash came with the release that first supported format level 5. */
+export const isBeforeTrash = (facts: NodeFacts | undefined): boolean =>
+  (supportedLevel(facts ?? {}) ?? Infinity) < levelWith('deletion-records');
 
 export async function askNode(
   { mesh, objects, trash, clock }: TrashDependencies,
   node: string,
   request: TrashRequest = {},
-): Promise<Result<readonly TrashEntry[]>> {
+): Promise<Result<TrashListing>> {
   const unknown = (why: string): Result<never> => failed(new SkeinError('unavailable', why));
   const member = memberOfNode(objects.view, mesh, node);
   if (member === undefined || member.status === 'dead' || member.status === 'left')
@@ -45,7 +48,7 @@ export async function askNode(
       : requestTrash(mesh, clock, peer, request);
   return asked.then(ok, (error: unknown) =>
     unknown(
-      isBeforeTrash(facts.version)
+      isBeforeTrash(facts)
         ? `it runs release ${facts.version}, which has no trash`
         : asSkeinError(error).message,
     ),
@@ -75,11 +78,11 @@ export async function findCopy(
     new SkeinError('not-found', `the trash has no copy "${name}": skein volumes trash lists them`),
   );
   if (deps.objects.view.get('Node', '', node) === undefined) return missing;
-  const entries = await askNode(deps, node);
-  if (!entries.ok)
+  const listing = await askNode(deps, node);
+  if (!listing.ok)
     return failed(
-      new SkeinError('unavailable', `the trash of ${node} is unknown: ${entries.error.message}`),
+      new SkeinError('unavailable', `the trash of ${node} is unknown: ${listing.error.message}`),
     );
-  const entry = entries.value.find((one) => one.id === id && mayUse(request, one));
+  const entry = listing.value.entries.find((one) => one.id === id && mayUse(request, one));
   return entry === undefined ? missing : ok({ node, entry });
 }

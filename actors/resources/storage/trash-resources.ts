@@ -7,7 +7,11 @@ import { primaryOf, replicatedClaim } from '../../objects/federation/primary-rec
 import { isEnding } from '../../objects/finalizers.ts';
 import { GEO_PROVISIONER, isGeoVolume, isStandby } from '../../objects/storage/geo-volumes.ts';
 import { isBoundTo, nodeOfLocalVolume } from '../../objects/storage/volume-claims.ts';
-import { REPLICATED_PROVISIONER } from '../../objects/storage/replicated-volumes.ts';
+import { readVolumeReplicas } from '../../objects/storage/volume-replicas.ts';
+import {
+  nodesWithReplicas,
+  REPLICATED_PROVISIONER,
+} from '../../objects/storage/replicated-volumes.ts';
 import {
   keepSecondsOf,
   TRASH_SETTINGS,
@@ -69,7 +73,10 @@ export interface DeletedVolumeList {
   readonly items: readonly DeletedVolume[];
   /** The nodes whose trash is unknown. */
   readonly unknown: readonly { readonly node: string; readonly why: string }[];
-  /** The volumes that have no claim in this zone, and have not reached the trash. `claim` is NAMESPACE/NAME. */
+  /**
+   * The volumes that have no claim in this zone, and have not reached the trash. `claim` is NAMESPACE/NAME, or empty for
+   * the replica of a volume that is gone already.
+   */
   readonly pending: readonly {
     readonly claim: string;
     readonly node: string;
@@ -97,7 +104,7 @@ function pendingVolumes(
   request: ExtraRequest,
 ): DeletedVolumeList['pending'] {
   return view.list('PersistentVolume').flatMap((volume) => {
-    const node = nodeOfLocalVolume(volume);
+    const node = nodeOfLocalVolume(volume) ?? nodesWithReplicas(volume)[0];
     const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
     const claim = view.get('PersistentVolumeClaim', namespace, name);
     const hasClaim = claim !== undefined && isBoundTo(volume, claim) && !isEnding(claim);
@@ -150,18 +157,23 @@ function deletedVolumes(deps: TrashDependencies): ExtraResource {
     const nodes = deps.objects.view.list('Node').map(({ metadata }) => metadata.name);
     const responses = await mapConcurrently(nodes, REQUESTS_LIMIT, async (node) => ({
       node,
-      entries: await askNode(deps, node),
+      listing: await askNode(deps, node),
     }));
-    const found = responses.flatMap(({ node, entries }) =>
-      (entries.ok ? entries.value : [])
+    const found = responses.flatMap(({ node, listing }) =>
+      (listing.ok ? listing.value.entries : [])
         .filter((entry) => mayUse(request, entry))
         .map((entry) => objectOf(node, entry)),
     );
+    const strays = responses.flatMap(({ node, listing }) =>
+      (listing.ok ? listing.value.replicas : [])
+        .filter((volume) => readVolumeReplicas(deps.store.view, volume) === undefined)
+        .map(() => ({ claim: '', node, isStandby: false, isLive: false })),
+    );
     return {
       items: found.filter(({ status }) => status.hasData || status.undeletingAs !== undefined),
-      pending,
-      unknown: responses.flatMap(({ node, entries }) =>
-        entries.ok ? [] : [{ node, why: entries.error.message }],
+      pending: [...pending, ...strays],
+      unknown: responses.flatMap(({ node, listing }) =>
+        listing.ok ? [] : [{ node, why: listing.error.message }],
       ),
     };
   };

@@ -59,9 +59,7 @@ export function volumeUndeletions(deps: TrashDependencies): ExtraResource {
     // The controller of replicated volumes may run on any peer, and an earlier one would delete the new volume.
     const outdated = view
       .list('Node')
-      .find(({ metadata }) =>
-        isBeforeTrash(memberOfNode(view, mesh, metadata.name)?.facts.version),
-      );
+      .find(({ metadata }) => isBeforeTrash(memberOfNode(view, mesh, metadata.name)?.facts));
     if (entry.provisioner === REPLICATED_PROVISIONER && outdated !== undefined)
       return refuse(
         'invalid',

@@ -8,6 +8,7 @@ import type { Objects } from '../../../objects/objects.ts';
 import { keepSecondsOf, trashSettingsRecord } from '../../../objects/storage/trash-settings.ts';
 import { undeletedVolumeName } from '../../../objects/storage/volume-trash.ts';
 import type { TrashEntry, VolumeTrash } from '../../../objects/storage/volume-trash.ts';
+import type { ReplicaDevices } from '../drbd/replica-devices.ts';
 import { canFit, isExpired, isShort, oldestFirst } from './trash-plan.ts';
 
 const CHECK_INTERVAL_MS = 5_000;
@@ -18,6 +19,7 @@ const BARRIER_TIMEOUT_MS = 2_000;
 export interface NodeTrashDependencies {
   readonly nodeName: string;
   readonly trashes: readonly VolumeTrash[];
+  readonly replicaDevices?: Pick<ReplicaDevices, 'inspect'> | undefined;
   readonly store: Pick<Store, 'view' | 'watch' | 'barrier'>;
   readonly objects: Pick<Objects, 'view' | 'write'>;
   readonly clock: Clock;
@@ -25,11 +27,13 @@ export interface NodeTrashDependencies {
   readonly log: Logger;
 }
 
-/** Both calls throw a SkeinError if a disk fails. */
+/** `list` and `erase` throw a SkeinError if a disk fails. */
 export interface NodeTrash {
   /** Oldest first. */
   readonly list: () => Promise<readonly TrashEntry[]>;
   readonly erase: (id: string) => Promise<void>;
+  /** The replicated volumes whose files are not in the trash. They get there only after their volume is gone. */
+  readonly replicas: () => Promise<readonly string[]>;
 }
 
 interface HeldEntry {
@@ -170,7 +174,16 @@ export function startNodeTrash(deps: NodeTrashDependencies, spawn: Spawn): NodeT
   });
 
   return {
-    list: async () => (await entries()).map(aged),
+    list: async () => {
+      // Data is in the trash a moment before its adapter reports that.
+      isStale = true;
+      return (await entries()).map(aged);
+    },
+    replicas: async () => {
+      // It fails on a machine without DRBD.
+      const found = await deps.replicaDevices?.inspect();
+      return found?.ok === true ? found.value.files.map(({ volume }) => volume) : [];
+    },
     erase: async (id) => {
       const found = (await entries()).find(({ entry }) => entry.id === id);
       if (found === undefined) return;

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { z } from 'zod';
 import type { Mesh } from '../../../../mesh/index.ts';
 import { asSkeinError, SkeinError, unwrap, type Clock } from '../../../../runtime/index.ts';
-import { trashEntry, type TrashEntry } from '../../../objects/storage/volume-trash.ts';
+import { trashEntry } from '../../../objects/storage/volume-trash.ts';
 import type { NodeTrash } from './node-trash.ts';
 
 const TRASH_PROTOCOL = '/skein/volume-trash/1';
@@ -15,15 +15,23 @@ const ERASE_TIMEOUT_MS = 600_000;
 const trashRequest = z.object({ erase: z.string().max(64).optional() });
 export type TrashRequest = z.infer<typeof trashRequest>;
 
-const trashResponse = z.union([z.array(trashEntry), z.object({ error: z.string() })]);
+const trashListing = z.object({
+  entries: z.array(trashEntry).readonly(),
+  replicas: z.array(z.string()).readonly(),
+});
+export type TrashListing = z.infer<typeof trashListing>;
+
+const trashResponse = z.union([trashListing, z.object({ error: z.string() })]);
 
 /** Resolves with the entries that are left. */
 export async function handleTrashRequest(
   trash: NodeTrash,
   { erase }: TrashRequest,
-): Promise<readonly TrashEntry[]> {
+): Promise<TrashListing> {
   if (erase !== undefined) await trash.erase(erase);
-  return trash.list();
+  // Read first, so that a replica on its way to the trash is in one of the two lists.
+  const replicas = await trash.replicas();
+  return { entries: await trash.list(), replicas };
 }
 
 /** Returns a function that stops serving. */
@@ -35,7 +43,7 @@ export const serveTrash = (mesh: Pick<Mesh, 'handleStream'>, trash: NodeTrash): 
       .then((response) => stream.end(JSON.stringify(response)));
   });
 
-async function readResponse(stream: Duplex): Promise<readonly TrashEntry[]> {
+async function readResponse(stream: Duplex): Promise<TrashListing> {
   const chunks: Buffer[] = [];
   let bytes = 0;
   for await (const chunk of stream as AsyncIterable<Buffer>) {
@@ -54,7 +62,7 @@ export async function requestTrash(
   clock: Clock,
   peer: string,
   request: TrashRequest,
-): Promise<readonly TrashEntry[]> {
+): Promise<TrashListing> {
   const stream = unwrap(await mesh.openStream(peer, TRASH_PROTOCOL, request));
   const timeoutMs = request.erase === undefined ? LIST_TIMEOUT_MS : ERASE_TIMEOUT_MS;
   const timer = clock.setTimer(timeoutMs, () =>

@@ -62,6 +62,7 @@ async function createZone() {
       openStream: () => assert.fail('no other peer is alive'),
     },
     trash: {
+      replicas: async () => [],
       list: () => Promise.resolve(entries),
       erase: (id) => Promise.resolve(void erased.push(id)),
     },

@@ -25,7 +25,11 @@ import { hostResources } from './host-resources.ts';
 import { createSimulatedLoadedBlobs } from './simulated-blobs.ts';
 import { createSimulatedImageEngine, type SimulatedImageEngine } from './simulated-image-engine.ts';
 import type { SimulatedRegistry } from './simulated-registry.ts';
-import { createSimulatedReplicaDevices, type MachineDevices } from './simulated-replica-devices.ts';
+import {
+  createSimulatedReplicaDevices,
+  withSlowRemoval,
+  type MachineDevices,
+} from './simulated-replica-devices.ts';
 import { createSupervisor, type Supervisor } from './simulated-supervisor.ts';
 import { withWarmUp } from './warm-up-prober.ts';
 
@@ -194,7 +198,7 @@ export function createInstalledMachines(
         createProber: withWarmUp(pods.createProber, clock),
         images: engine.ports,
         fileCopier: createSimulatedCopier(files, clock, () => of(member).isFull),
-        replicaDevices: replicas.devices,
+        replicaDevices: withSlowRemoval(replicas.devices, clock),
       },
       api: {
         ...api,

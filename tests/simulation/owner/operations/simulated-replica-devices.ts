@@ -6,10 +6,14 @@ import {
   REPLICATED_PROVISIONER,
   replicatedPath,
 } from '../../../../actors/objects/storage/replicated-volumes.ts';
-import { ok, type Random } from '../../../../runtime/index.ts';
+import { idOfTrashSource } from '../../../../actors/objects/storage/volume-trash.ts';
+import { ok, wait, type Clock, type Random } from '../../../../runtime/index.ts';
 import type { SimulatedFiles } from '../../simulated-files.ts';
 import { createSimulatedCopies, type SimulatedCopies } from '../../simulated-replicas.ts';
 import { createSimulatedTrash } from '../../simulated-trash.ts';
+
+/** DRBD takes a while to stop a device. */
+const REMOVAL_MS = 1_000;
 
 interface Volume {
   readonly number: number;
@@ -22,10 +26,16 @@ export interface MachineDevices {
   readonly setPower: (isOn: boolean) => void;
 }
 
-/** Returns a function that adds a machine. Removed replicas skip the trash. */
+/** Returns a function that adds a machine. */
 export function createSimulatedReplicaDevices(random: Random): (name: string) => MachineDevices {
   const volumes = new Map<string, Volume>();
+  let machineCount = 0;
   return (name) => {
+    const trash = createSimulatedTrash<number[]>(
+      REPLICATED_PROVISIONER,
+      '/simulated/replicas',
+      `c${++machineCount}`,
+    );
     const mountedAt = (path: string): SimulatedCopies | undefined => {
       const [, volume] = [...volumes].find(([id]) => replicatedPath(id) === path) ?? [];
       return volume?.copies.machine(name).isMounted === true ? volume.copies : undefined;
@@ -57,10 +67,16 @@ export function createSimulatedReplicaDevices(random: Random): (name: string) =>
         act: async ({ volume, number }, step) => {
           const { copies = createSimulatedCopies(random) } = volumes.get(volume) ?? {};
           volumes.set(volume, { number, copies });
-          copies.act(copies.machine(name), step);
+          const machine = copies.machine(name);
+          const isRemoved = step.type === 'remove' || step.type === 'make';
+          if (isRemoved && machine.disk !== undefined) trash.put(volume, machine.disk.writes);
+          const entry = step.type === 'clone' ? idOfTrashSource(step.from) : undefined;
+          const writes = entry === undefined ? undefined : trash.take(entry, volume);
+          copies.act(machine, step);
+          if (writes !== undefined) machine.disk!.writes = writes;
           return ok(undefined);
         },
-        trash: createSimulatedTrash(REPLICATED_PROVISIONER, '/simulated/replicas', 'c').port,
+        trash: trash.port,
       },
       files: {
         read: (path) => mountedAt(path)?.machine(name).disk?.writes,
@@ -78,3 +94,11 @@ export function createSimulatedReplicaDevices(random: Random): (name: string) =>
     };
   };
 }
+
+export const withSlowRemoval = (devices: ReplicaDevices, clock: Clock): ReplicaDevices => ({
+  ...devices,
+  act: async (replica, step) => {
+    if (step.type === 'remove') await wait(clock, REMOVAL_MS);
+    return devices.act(replica, step);
+  },
+});

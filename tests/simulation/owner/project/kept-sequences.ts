@@ -35,5 +35,7 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
     '1 project: add office 1; add paris 1; wait 45; protect zone; wait 20; retire office kill=2; look; again',
   'a repeated `protect` names the old data of the move that a killed one has started':
     '1 project: add aws 2; wait 20; protect machine kill=3; wait 30; again',
+  'undelete waits for the replicas of a volume to reach the trash':
+    '7275 project single: add aws 2; protect machine; wait 1; erase',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
 };
