@@ -1,6 +1,6 @@
 // Brings a namespace to its survival goal: stores the goal, spreads the namespace, converts its claims, and waits.
 
-import { extendSchedule } from '../backups/backup-schedule.ts';
+import { extendSchedule } from '../zones/backup-schedules.ts';
 import {
   type Gap,
   type SurvivalGoal,

@@ -12,8 +12,9 @@ import {
   removeSchedule,
   scheduleBackups,
   storeBucketAccess,
-  unsavedText,
-} from '../backup-schedule.ts';
+} from '../../zones/backup-schedules.ts';
+import type { Client } from '../../client/client.ts';
+import { volumeReports } from '../../storage/volume-reports.ts';
 import { secondsFlag } from '../../shell/argument-checks.ts';
 
 const NAME = 'backup schedule';
@@ -47,6 +48,26 @@ function scheduleText(found: BackupScheduleObject): string {
     ...gaps.map(({ message }) => `Incomplete: it ${message}.\n`),
     failedAt === undefined ? '' : `Failed at ${failedAt} on ${by}: ${why}\n`,
   ].join('');
+}
+
+/** Names the claims that the schedule does not save. */
+async function unsavedText(client: Client): Promise<string> {
+  const [schedule] = await client.api.backupSchedules.list().catch(() => []);
+  const spec = schedule?.spec;
+  const reports = await volumeReports(client, '').catch(() => []);
+  if (spec === undefined || reports.length === 0) return '';
+  if (spec.volumes !== true)
+    return `Warning: without --volumes, the backups have no data of ${reports.length === 1 ? 'the claim' : `the ${reports.length} claims`} of this zone.\n`;
+  return reports
+    .filter(
+      ({ status: { otherZone } }) =>
+        otherZone !== undefined && spec.zones?.includes(otherZone) !== true,
+    )
+    .map(
+      ({ metadata, status }) =>
+        `Warning: this schedule does not save claim ${metadata.namespace}/${metadata.name}, whose data is in zone ${status.otherZone}. That zone needs a schedule of its own.\n`,
+    )
+    .join('');
 }
 
 function parseTime(text: string): number {

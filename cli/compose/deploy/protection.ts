@@ -1,6 +1,6 @@
 // Applies `x-skein.survive` around a deployment, and says what each volume of a project would survive.
 
-import { extendSchedule } from '../../backups/backup-schedule.ts';
+import { extendSchedule } from '../../zones/backup-schedules.ts';
 import type { Gap, VolumeReport } from '../../../actors/index.ts';
 import {
   adoptGoal,

@@ -1,6 +1,6 @@
 // `skein spread`: spreads a namespace over several zones, and shows the result.
 
-import { extendSchedule } from '../../backups/backup-schedule.ts';
+import { extendSchedule } from '../backup-schedules.ts';
 import { PLACEMENT_FIELDS } from '../../../actors/index.ts';
 import { leaveDataFlag } from '../../images/image-handover.ts';
 import type { Command } from '../../shell/command.ts';

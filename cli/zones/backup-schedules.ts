@@ -10,7 +10,6 @@ import type { Client } from '../client/client.ts';
 import type { OperationContext, Session } from '../client/session.ts';
 import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
 import { asFailure, refused } from '../shell/failure.ts';
-import { volumeReports } from '../storage/volume-reports.ts';
 
 type Spec = BackupScheduleObject['spec'];
 export type ScheduleContext = OperationContext & Pick<Session, 'inZone'>;
@@ -216,23 +215,4 @@ export async function removeSchedule({
   }
   await client.api.backupSchedules.delete(ZONE_SETTINGS);
   return failed;
-}
-
-/** Names the claims that the schedule does not save. */
-export async function unsavedText(client: Client): Promise<string> {
-  const { spec } = (await scheduleOf(client).catch(() => undefined)) ?? {};
-  const reports = await volumeReports(client, '').catch(() => []);
-  if (spec === undefined || reports.length === 0) return '';
-  if (spec.volumes !== true)
-    return `Warning: without --volumes, the backups have no data of ${reports.length === 1 ? 'the claim' : `the ${reports.length} claims`} of this zone.\n`;
-  return reports
-    .filter(
-      ({ status: { otherZone } }) =>
-        otherZone !== undefined && spec.zones?.includes(otherZone) !== true,
-    )
-    .map(
-      ({ metadata, status }) =>
-        `Warning: this schedule does not save claim ${metadata.namespace}/${metadata.name}, whose data is in zone ${status.otherZone}. That zone needs a schedule of its own.\n`,
-    )
-    .join('');
 }
