@@ -73,6 +73,8 @@ export interface Member {
   lives: number;
   /** A peer that has left never returns. A peer that began to leave keeps trying until it has left. */
   standing: 'staying' | 'leaving' | 'gone';
+  /** Set once an owner's command has made the peer begin to leave. */
+  hasBegunLeaving?: true;
   /** Undefined while no process runs on the machine. */
   life: Life | undefined;
 }

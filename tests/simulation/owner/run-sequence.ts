@@ -3,6 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { isFenced } from '../../../consensus/index.ts';
 import { createZoneChooser } from './cluster-views.ts';
 import { checkData } from './data-checker.ts';
 import { createFaults, simulatedFaults } from './faults.ts';
@@ -36,8 +37,15 @@ export interface SequenceResult {
 function watchPeers(world: OwnerWorld, logPattern: RegExp | undefined): void {
   for (const cluster of world.zones.zones.values()) {
     world.every(1, () => {
-      for (const { peer, path, error } of cluster.failures)
+      for (const { peer, path, error } of cluster.failures) {
+        // A peer that went down while it left may have lost its replica first. It then restarts once, with a new one.
+        const wasLeaving = world.machines.some(
+          ({ member }) => member.name === peer && member.hasBegunLeaving,
+        );
+        if (wasLeaving && isFenced(error) && error.message.includes('removed from the zone'))
+          continue;
         world.fail('crash', `${path} of ${peer} failed: ${error.stack}`);
+      }
     });
     if (logPattern === undefined) continue;
     cluster.onLine(({ name }, level, message, fields) => {

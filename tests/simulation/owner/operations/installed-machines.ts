@@ -167,6 +167,7 @@ export function createInstalledMachines(
     leavesData: boolean,
   ): Promise<Result<void>> => {
     if (peer === undefined) return failed(new SkeinError('unavailable', 'the peer is starting'));
+    member.hasBegunLeaving = true;
     const left = await leaveZone(member.name, parts, peer.gateway, host.clock, leavesData);
     if (!left.ok) return left;
     const cluster = clusterOf(member);
