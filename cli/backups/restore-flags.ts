@@ -25,7 +25,7 @@ export const STAGED_BACKUP = 'restored-backup';
 export const restoreFlags: FlagDefinitions = {
   restore: {
     value: 'BACKUP',
-    help: 'restore a lost cluster from a backup, or from the latest of a directory or bucket',
+    help: 'restore a lost cluster from a backup, a directory of backups or a bucket',
   },
   ...atFlag,
   ...passphraseFlag,

@@ -41,7 +41,7 @@ export function freezingOf(args: Arguments): Freezing {
 export const atFlag: FlagDefinitions = {
   at: {
     value: 'TIME',
-    help: 'the last backup up to this time in UTC, such as 2027-01-31T14:00 (default: the latest)',
+    help: 'the last backup up to this UTC time, such as 2027-01-31T14:00',
   },
 };
 
