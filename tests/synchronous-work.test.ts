@@ -20,6 +20,8 @@ const LIMITED: Readonly<Record<string, string>> = {
   'actors/node/containers/cri/engine-registries.ts': CONFIGURATION,
   'actors/node/containers/cri/fence/fence-files.ts': "the node's single writers",
   'actors/node/containers/cri/fence/pod-processes.ts': 'the cgroups of one pod',
+  'actors/node/containers/cri/output/main.ts': OWN_PROCESS,
+  'actors/node/containers/cri/output/standby-relay.ts': "the links of the node's containers, once",
   'actors/node/containers/cri/var-log.ts':
     "the links of the node's containers, and one pod's rotated logs",
   'actors/node/containers/keeper/cgroup.ts': 'the cgroups of one pod',
@@ -49,6 +51,9 @@ const LIMITED: Readonly<Record<string, string>> = {
   'actors/node/storage/drbd/drbd-devices.ts': "the node's replicated volumes",
   'actors/node/storage/drbd/replica-files.ts': "the node's replicated volumes",
   'actors/node/storage/iscsi/iscsi-sessions.ts': "the node's iSCSI sessions",
+  'actors/node/containers/volumes/blocks/change-applier.ts': OWN_PROCESS,
+  'actors/node/containers/volumes/blocks/extended-attributes.ts': OWN_PROCESS,
+  'actors/node/containers/volumes/blocks/scan-pass.ts': OWN_PROCESS,
   'actors/objects/logs/inbox-space.ts':
     'the log inbox, which has a budget and is emptied continually',
   'actors/objects/logs/rotated-files.ts': POD,

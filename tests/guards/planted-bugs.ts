@@ -47,7 +47,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/zone/federation/writers/primary-plan', 'isReturn !== true', 'true', 'actors/zone/federation/writers/primary-plan'],
   ],
   'the pods of a claim are deleted for a [volume move](../guides/volume-moves.md)': [
-    ['actors/zone/storage/moves/move-plan', "progress?.state !== 'copied'", 'false', 'actors/zone/storage/move-plan'],
+    ['actors/zone/storage/moves/move-plan', '|| !isCopied', '', 'actors/zone/storage/move-plan'],
     ['actors/zone/storage/moves/move-plan', 'restartObstacle(users) ??', '', 'actors/zone/storage/move-plan'],
     ['actors/zone/storage/moves/move-plan', 'obstacle !== undefined', 'false', 'actors/zone/storage/move-plan'],
   ],
