@@ -140,12 +140,19 @@ export async function moveVolumes(
   return { move, keepsOldData: !isDryRun };
 }
 
+/** A cancelled move ends only when the pods that it is stopping are gone. */
 export async function cancelVolumeMove(
   context: StorageContext,
   { namespace, name }: NamedClaim,
 ): Promise<void> {
   const client = await clientForClaim(context, namespace, name);
-  await client.api.volumeMoves(namespace).delete(name);
+  const moves = client.api.volumeMoves(namespace);
+  await moves.delete(name);
+  const read = (): Promise<VolumeMoveObject | undefined> => moves.find(name);
+  const until = (move: VolumeMoveObject | undefined): boolean => move?.status.phase !== 'stopping';
+  await waitFor(withOwnNotes({ ...context, client }), context.terminal.interrupted, read, {
+    until,
+  });
 }
 
 export const pauseText = ({ status: { stoppedSeconds } }: VolumeMoveObject): string =>

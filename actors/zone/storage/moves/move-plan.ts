@@ -33,7 +33,9 @@ import {
   holderOf,
   holdersOf,
   isScheduled,
+  isStopOverdue,
   pairsOf,
+  RESTART_TIMEOUT_MS,
   userDeletions,
   wait,
   type MoveFacts,
@@ -44,8 +46,6 @@ import {
 /** How long a problem may last while the pods still run, and while they are stopped. */
 const RUNNING_TIMEOUT_MS = 600_000;
 const STOPPED_TIMEOUT_MS = 30_000;
-/** How long pods have to stop, beyond their grace period, and to become ready. */
-const RESTART_TIMEOUT_MS = 300_000;
 /** If no pod has a node this long after the switch, the claims get their old volumes back. */
 const SCHEDULING_TIMEOUT_MS = 60_000;
 /** Outlasts the restart of a zone's only voter. */
@@ -149,12 +149,10 @@ function copy(facts: MoveFacts, old: readonly BoundPair[]): Step {
 }
 
 function stop(facts: MoveFacts): Step {
-  const { move, users, nowMs } = facts;
+  const { move, users } = facts;
   const running = users.filter(isScheduled);
   if (running.length === 0) return { move: enter(facts, 'finishing') };
-  const graceMs =
-    1_000 * Math.max(...running.map(({ spec }) => spec?.terminationGracePeriodSeconds ?? 0));
-  if (nowMs - move.sinceMs > graceMs + RESTART_TIMEOUT_MS)
+  if (isStopOverdue(facts, running))
     return abandon(facts, `pod ${running[0]!.metadata.name} did not stop`);
   const writes = userDeletions(facts, isScheduled);
   return writes.length > 0 ? { move, writes } : wait(facts, copyProblem(facts), STOPPED_TIMEOUT_MS);

@@ -22,6 +22,9 @@ import { withMoveMark, type BoundPair } from './move-objects.ts';
 
 type Pod = Stored<'Pod'>;
 
+/** How long pods have to stop, beyond their grace period, and to become ready. */
+export const RESTART_TIMEOUT_MS = 300_000;
+
 export interface MoveSources {
   readonly view: ObjectView;
   readonly records: StoreView;
@@ -103,9 +106,21 @@ export const userDeletions = (
 export const failure = (facts: MoveFacts, why: string): VolumeMove =>
   enter(facts, 'failed', { problem: { why, sinceMs: facts.nowMs } });
 
-/** Before the switch: discards the copies, and lets the pods run on the old volumes. */
+export function isStopOverdue({ move, nowMs }: MoveFacts, pods: readonly Pod[]): boolean {
+  const graceMs =
+    1_000 * Math.max(...pods.map(({ spec }) => spec?.terminationGracePeriodSeconds ?? 0));
+  return nowMs - move.sinceMs > graceMs + RESTART_TIMEOUT_MS;
+}
+
+/**
+ * Before the switch: discards the copies, and lets the pods run on the old volumes. It first waits for the pods that
+ * the move is stopping, because their replacements would write beside them.
+ */
 export function abandon(facts: MoveFacts, why: string): Step {
-  const { view, namespace, move, nowMs } = facts;
+  const { view, namespace, move, users, nowMs } = facts;
+  const stopping = users.filter((pod) => isScheduled(pod) && isEnding(pod));
+  if (move.phase === 'stopping' && stopping.length > 0 && !isStopOverdue(facts, stopping))
+    return { move };
   const copies = move.claims.flatMap(
     ({ name }) =>
       view.get('PersistentVolumeClaim', namespace, auxiliaryClaimName(move, name, 'new')) ?? [],

@@ -37,5 +37,7 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
     '1 project: add aws 2; wait 20; protect machine kill=3; wait 30; again',
   'undelete waits for the replicas of a volume to reach the trash':
     '7275 project single: add aws 2; protect machine; wait 1; erase',
+  'a cancelled move lets the database stop before its replacement starts':
+    '1 project: backup; replace interrupt=5; again',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
 };
