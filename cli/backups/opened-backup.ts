@@ -22,7 +22,7 @@ import {
 } from './backup-folder.ts';
 import { LAST_GOOD_PREFIX } from './claim-copies.ts';
 
-export interface BackupWish {
+export interface BackupCriteria {
   /** The latest time. */
   readonly untilMs?: number | undefined;
   /** Of a folder with backups of several clusters: the running one, or the zone to restore. */
@@ -64,7 +64,7 @@ async function withRelatives(
 async function chooseLatest(
   folder: BackupFolder,
   backups: readonly ListedBackup[],
-  { cluster, zone }: BackupWish,
+  { cluster, zone }: BackupCriteria,
 ): Promise<ListedBackup> {
   const latest = [...new Map(backups.map((one) => [one.cluster, one])).values()];
   const own = latest.find((one) => one.cluster === cluster);
@@ -89,10 +89,10 @@ async function chooseLatest(
 /** Needs no passphrase. */
 export async function findBackup(
   folder: BackupFolder,
-  wish: BackupWish = {},
+  criteria: BackupCriteria = {},
 ): Promise<FoundBackup> {
   const { named, location } = folder;
-  const { untilMs } = wish;
+  const { untilMs } = criteria;
   if (named !== undefined) {
     if (untilMs !== undefined)
       throw wrongUsage(
@@ -115,7 +115,7 @@ export async function findBackup(
       `${location} has no backup from ${timeText(untilMs)} or earlier: its oldest is from ${timeText(oldest.timeMs)}.`,
     );
   const early = backups.filter(({ timeMs }) => timeMs <= (untilMs ?? Infinity));
-  const chosen = await chooseLatest(folder, early, wish);
+  const chosen = await chooseLatest(folder, early, criteria);
   return { folder, chosen, backups, file: folder.file(chosen.name), untilMs };
 }
 
