@@ -153,8 +153,13 @@ export interface CharterClient {
    * creates one. Resolves once this zone has stored the decided charter. Errors: those of `next`; invalid, too-large
    * (over a limit); unavailable (names the zones that did not respond, and the remedy); conflict (too many concurrent
    * changes: retry).
+   *
+   * If this zone gives namespaces away, it stops their writes, awaits `refresh`, and then calls `next` again.
    */
-  readonly change: (next: (charter: Charter) => Result<Charter>) => Promise<Result<Charter>>;
+  readonly change: (
+    next: (charter: Charter) => Result<Charter>,
+    refresh?: () => Promise<void>,
+  ) => Promise<Result<Charter>>;
   /**
    * Adopts the charter of other zones, in which this zone is called `self`. A zone gives up its own charter only if it
    * is alone in it. Errors: conflict (it is not alone), invalid (the charter does not name it), unavailable.

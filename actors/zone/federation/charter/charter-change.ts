@@ -73,6 +73,13 @@ export function handleVoteAnswer(
     : handleAcceptances(updated, round.proposal);
 }
 
+/** Whether the proposer would make this proposal again. That of another zone must be completed in any case. */
+export function isStillWanted({ base, next, proposal }: CharterRound): boolean {
+  if (proposal?.isRequested !== true) return true;
+  const wanted = next(base);
+  return wanted.ok && isDeepStrictEqual(wanted.value.charter, proposal.charter);
+}
+
 /** Handles a newer decided charter, which may be this very proposal, completed by another zone. */
 function handleNewerCharter({ proposal, ballot }: CharterRound, known: Charter): RoundStep {
   return proposal !== undefined && isDeepStrictEqual(proposal.charter, known)

@@ -17,7 +17,7 @@ import {
 import type { Charter, CharterClient, ZoneEntry } from '../../../objects/federation/charter.ts';
 import { confirmedKey, handoverKey } from '../../../objects/federation/home-zone.ts';
 import { createCharterServer } from './charter-server.ts';
-import { beginRound, handleVoteAnswer } from './charter-change.ts';
+import { beginRound, handleVoteAnswer, isStillWanted } from './charter-change.ts';
 import type { CharterRound, RoundStep } from './charter-change.ts';
 import { serveCharterRequests, createCharterRpc } from './charter-protocol.ts';
 import { handoverTransaction } from './home-handover.ts';
@@ -41,6 +41,8 @@ const BACKOFF_LIMIT_MS = 2_000;
 const LAST_WRITES_MS = 1_000;
 /** The maximum number of changes queued at this peer. */
 const WAITING_LIMIT = 1_000;
+
+type Refresh = Parameters<CharterClient['change']>[1];
 
 export interface CharterClientDependencies {
   readonly store: Store;
@@ -89,6 +91,7 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
   /** Runs one round with all zones. Resolves with the round's final state and the step that ended it. */
   const runRound = (
     deps: Parameters<typeof beginRound>[0],
+    refresh: Refresh,
   ): Promise<readonly [CharterRound, RoundStep]> =>
     new Promise((settle) => {
       let current: CharterRound;
@@ -109,10 +112,13 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
         const { compare, success } = handoverTransaction(view, round.base, step.gives);
         const giveUp = async (): Promise<Result<boolean>> => {
           const written = await write(compare, success);
+          if (!written.ok || !written.value) return written;
           // This zone no longer accepts writes for the namespaces. Give the next home zone time to mirror the last
-          // writes.
-          if (written.ok && written.value) await wait(clock, LAST_WRITES_MS);
-          return written;
+          // writes, which it may have to reject.
+          await wait(clock, LAST_WRITES_MS);
+          if (refresh === undefined) return written;
+          await refresh();
+          return ok(isStillWanted(round));
         };
         void giveUp().then((written) => {
           if (!written.ok) settle([round, { type: 'refused', error: written.error }]);
@@ -137,7 +143,7 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
     }
   };
 
-  const changeNow = async (edit: CharterEdit): Promise<Result<Charter>> => {
+  const changeNow = async (edit: CharterEdit, refresh?: Refresh): Promise<Result<Charter>> => {
     let above = 0;
     /** The proposed charter, which another zone may have completed. */
     let ours: Charter | undefined;
@@ -155,7 +161,7 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
       const counter = Math.max(above, voteOf(view)?.promised.counter ?? 0) + 1;
       const ballot = { counter, id: `${self} ${randomHex(random, 8)}` };
       const next = (charter: Charter) => nextCharter(charter, edit);
-      const [{ proposal }, step] = await runRound({ self, ballot, base, next });
+      const [{ proposal }, step] = await runRound({ self, ballot, base, next }, refresh);
       if (proposal?.isRequested === true) ours = proposal.charter;
       if (step.type === 'refused') return failed(step.error);
       if (step.type === 'decided') {
@@ -197,7 +203,7 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
     last = turn.catch(() => undefined);
     return turn;
   };
-  const change: CharterClient['change'] = (edit) => inTurn(() => changeNow(edit));
+  const change: CharterClient['change'] = (edit, refresh) => inTurn(() => changeNow(edit, refresh));
 
   const adopt: CharterClient['adopt'] = async (charter, self) => {
     const read = validateCharter(charter);

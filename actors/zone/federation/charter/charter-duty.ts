@@ -244,15 +244,18 @@ async function repairCharter(
 ): Promise<Result<Charter>> {
   const { store, rpc, server, charter: client } = state;
   const { view } = store;
-  const followed = new Map<string, MirrorProgressByHome>([
-    [ownZone(view) ?? '', server.followed()],
-  ]);
-  await Promise.all(
-    reachable.map(async (zone) => {
-      const response = await rpc.followed(zone);
-      if (response.ok) followed.set(zone, response.value);
-    }),
-  );
+  const followed = new Map<string, MirrorProgressByHome>();
+  const askProgress = async (): Promise<void> => {
+    followed.clear();
+    followed.set(ownZone(view) ?? '', server.followed());
+    await Promise.all(
+      reachable.map(async (zone) => {
+        const response = await rpc.followed(zone);
+        if (response.ok) followed.set(zone, response.value);
+      }),
+    );
+  };
+  await askProgress();
   const edit = (charter: Charter): Result<Charter> => {
     // Only a zone that has just responded may be made a voter.
     const observations = {
@@ -268,7 +271,7 @@ async function repairCharter(
   if (known === undefined || !edit(known).ok) return NOTHING;
   // Requesting votes costs a write, which is wasted without a quorum of zones.
   const hasQuorum = isQuorum(electorateAfter(known), new Set(followed.keys()));
-  return hasQuorum ? client.change(edit) : TOO_FEW;
+  return hasQuorum ? client.change(edit, askProgress) : TOO_FEW;
 }
 
 function tried(state: CharterState, outcome: Result<Charter>, ctx: CharterContext): CharterState {

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { charterKey, type Charter } from '../../../../../actors/objects/federation/charter.ts';
 import { holdsHome } from '../../../../../actors/objects/federation/home-zone.ts';
+import { syncedNamespacesRecords } from '../../../../../actors/objects/federation/mirror-cursors.ts';
 import { voteOf } from '../../../../../actors/zone/federation/charter/vote.ts';
 import { ok } from '../../../../../runtime/index.ts';
 import { createTiedTrio, type ZonesInTime } from './zones-in-time.ts';
@@ -44,6 +45,22 @@ describe('the charter duty', () => {
     }));
     await zones.until('office is the home', () => right('office') === 'surely', 60_000);
     assert.equal(right('paris'), 'no');
+  });
+
+  it('keeps a namespace in its evacuated home zone if the successor rejects the last writes', async () => {
+    zones.follow('office', 'paris', 'shop', 7);
+    await change('rome', ({ zones: all, ...now }) => ({
+      ...now,
+      zones: { ...all, paris: { ...all['paris']!, isDrained: true } },
+    }));
+    await zones.until('paris stops its writes', () => right('paris') === 'no', 60_000);
+    const outOfSync = syncedNamespacesRecords.at('paris').put({ shop: [0, 1] });
+    zones.of('office').zone.memory.apply({ compare: [], success: [outOfSync] });
+    await zones.until('paris accepts writes again', () => right('paris') !== 'no', 2_000);
+    await zones.run(60_000);
+    assert.equal(right('office'), 'no');
+    zones.follow('office', 'paris', 'shop', 9);
+    await zones.until('office is the home', () => right('office') === 'surely', 90_000);
   });
 
   it('gives up a vote that may have been lost, and gets a new one', async () => {
