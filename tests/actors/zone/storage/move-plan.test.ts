@@ -48,7 +48,7 @@ const NODE: TestObject = {
 interface Situation extends Partial<VolumeMove> {
   readonly phase: VolumeMove['phase'];
   readonly state?: MoveProgress['state'];
-  readonly pod?: 'running' | 'waiting' | 'bare';
+  readonly pod?: 'running' | 'ending' | 'waiting' | 'bare';
   readonly fits?: boolean;
   readonly nowMs?: number;
 }
@@ -71,7 +71,12 @@ function step({
     ...given,
   };
   const user = {
-    metadata: { namespace: 'shop', name: 'db-0', ownerReferences: pod === 'bare' ? [] : [OWNER] },
+    metadata: {
+      namespace: 'shop',
+      name: 'db-0',
+      ownerReferences: pod === 'bare' ? [] : [OWNER],
+      ...(pod === 'ending' && { deletionTimestamp: '1970-01-01T00:00:00Z' }),
+    },
     spec: {
       ...(pod !== 'waiting' && { nodeName: 'one' }),
       containers: [],
@@ -164,5 +169,13 @@ describe('a volume move', () => {
   it('deletes only its copy when it is cancelled, and cannot be cancelled after the switch', () => {
     deepEqual(step({ phase: 'copying', isCancelled: true }), ['failed', 'delete data-new-m']);
     deepEqual(step({ phase: 'starting', isCancelled: true }), ['starting']);
+  });
+
+  it('holds the volume after a cancellation until the pods that it stops have ended, or are overdue', () => {
+    const cancelled = { phase: 'stopping', isCancelled: true } as const;
+    const ended = ['failed', 'delete data-new-m'];
+    deepEqual(step({ ...cancelled, pod: 'ending' }), ['stopping']);
+    deepEqual(step({ ...cancelled, pod: 'waiting' }), ended);
+    deepEqual(step({ ...cancelled, pod: 'ending', nowMs: 400_000 }), ended);
   });
 });

@@ -28,6 +28,25 @@ describe("a database's volume on simulated machines", () => {
       assert.equal(database.machine(), first);
     }));
 
+  it('has one writer at a time if its move is cancelled while the database stops', () =>
+    runOnSite({ aws: 2 }, async ({ skein, skeinFails, world, database }) => {
+      await skein('deploy');
+      const slow = { containers: [{ name: 'db', args: ['simulate', 'polite', 'stop=5000'] }] };
+      await skein(
+        `patch deployment/db -p ${JSON.stringify({ spec: { template: { spec: slow } } })}`,
+      );
+      await skein('rollout status deployment/db');
+      const first = database.machine();
+      const move = skeinFails(
+        `volumes move data --to ${first === 'aws-p01' ? 'aws-p02' : 'aws-p01'}`,
+      );
+      while (!(await skein('get pods')).includes('Terminating')) await world.sleep(0.5);
+      await skein('volumes move data --cancel');
+      assert.match(await move, /cancelled/);
+      await database.expectWriting();
+      assert.equal(database.machine(), first);
+    }));
+
   it('stays where it is if the disk of the target is full for half a minute', () =>
     runOnSite({ aws: 3 }, async ({ skein, skeinFails, machines, member, database }) => {
       await skein('deploy');
