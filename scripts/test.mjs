@@ -19,6 +19,7 @@ import { batchesOf, PARTS } from '../dist/tests/suites.js';
 import { stop } from './commands.mjs';
 
 const mocha = createRequire(import.meta.url).resolve('mocha/bin/mocha.js');
+const BACKGROUND_MOCHA = ['nice', process.execPath, mocha, '--timeout=20m'];
 
 const [suite, ...args] = process.argv.slice(2);
 const firstFlag = args.findIndex((arg) => arg.startsWith('-'));
@@ -47,7 +48,7 @@ const formatCost = ({ wallSeconds, cpuSeconds }) =>
   `${Math.round(wallSeconds)} s, CPU ${Math.round(cpuSeconds)} s`;
 
 /** Runs one mocha process. Its output is printed when it has ended, so that outputs do not interleave. */
-async function runBatch({ name, files }, mochaFlags = flags) {
+async function runBatch({ name, files }, mochaFlags = flags, isBackground = false) {
   const startMs = performance.now();
   const compiled = files.map((file) => `dist/${file.replace(/\.ts$/, '.js')}`);
   const reporter = `--reporter=${files.length === 1 ? 'spec' : 'dot'}`;
@@ -55,7 +56,8 @@ async function runBatch({ name, files }, mochaFlags = flags) {
   const directory = mkdtempSync(join(tmpdir(), 'skein-mocha-'));
   const log = openSync(join(directory, 'log'), 'a');
   const times = join(directory, 'times');
-  const command = [process.execPath, mocha, reporter, '--no-color', ...compiled, ...mochaFlags];
+  const program = isBackground ? BACKGROUND_MOCHA : [process.execPath, mocha];
+  const command = [...program, reporter, '--no-color', ...compiled, ...mochaFlags];
   const child = spawn('sh', ['-c', TIMED, times, ...command], { stdio: ['ignore', log, log] });
   closeSync(log);
   const [code] = await once(child, 'exit');
@@ -82,8 +84,8 @@ async function runBatch({ name, files }, mochaFlags = flags) {
   return counts;
 }
 
-async function drain(queue) {
-  while (queue.length > 0) await runBatch(queue.shift());
+async function drain(queue, { isBackground }) {
+  while (queue.length > 0) await runBatch(queue.shift(), flags, isBackground);
 }
 
 async function runParts(parts) {
@@ -91,7 +93,7 @@ async function runParts(parts) {
   for (const part of parts) {
     if (!part.runsBesidePrevious) await Promise.all(running);
     const queue = [...batchesOf(part)];
-    running.push(...Array.from({ length: part.jobs }, () => drain(queue)));
+    running.push(...Array.from({ length: part.jobs }, () => drain(queue, part)));
   }
   await Promise.all(running);
 }

@@ -7,6 +7,8 @@ export interface Part {
   readonly name: string;
   /** The parts of a suite run one after the other, unless this is set. */
   readonly runsBesidePrevious?: true;
+  /** Its tests run in virtual time and at a low priority, on the CPU that the previous part leaves. */
+  readonly isBackground?: true;
   /** How many mocha processes run at once. */
   readonly jobs: number;
   /**
@@ -235,12 +237,14 @@ export const PARTS: readonly Part[] = [
     suite: 'system',
     name: 'simulation',
     runsBesidePrevious: true,
-    jobs: 1,
+    isBackground: true,
+    jobs: 2,
     patterns: [
-      ['simulation/owner/owner', 'simulation/owner/*'],
-      ['simulation/light-peers', 'simulation/set-clocks', 'simulation/federation-links'],
-      'simulation/spread/*',
+      'simulation/owner/owner',
+      'simulation/owner/*',
       'simulation/geo/*',
+      'simulation/spread/*',
+      ['simulation/light-peers', 'simulation/set-clocks', 'simulation/federation-links'],
     ],
   },
   {
