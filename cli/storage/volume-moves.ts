@@ -2,6 +2,7 @@
 
 import { OLD_VOLUME_OF, type MoveSpec, type VolumeMoveObject } from '../../actors/index.ts';
 import { groupBy } from '../../runtime/index.ts';
+import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
 import type { Client } from '../client/client.ts';
 import { binaryBytesText } from '../output/amounts.ts';
 import { refused, unlessUnavailable } from '../shell/failure.ts';
@@ -168,13 +169,25 @@ async function hasOldData(
   return found.some((claim) => claim !== undefined);
 }
 
-const oldClaimsText = (namespace: string | undefined, names: readonly string[]): string =>
-  `The old data stays until you run: skein delete pvc ${names.join(' ')} -n ${namespace}\n`;
+/** These claims are not mirrored, so only their own zone can delete them. */
+const oldClaimsText = (
+  namespace: string | undefined,
+  names: readonly string[],
+  zone: string | undefined,
+): string =>
+  `The old data stays until you run: skein delete pvc ${names.join(' ')} -n ${namespace}${zone === undefined ? '' : ` --zone ${zone}`}\n`;
+
+/** Undefined if there is only one zone, or the user may not list them. */
+async function zoneAmongSeveral(client: Client): Promise<string | undefined> {
+  const zones = await knownZones(client).catch(() => []);
+  return zones.length > 1 ? ownZoneOf(zones)?.metadata.name : undefined;
+}
 
 export const oldDataText = ({ metadata, status }: VolumeMoveObject): string =>
   oldClaimsText(
     metadata.namespace,
     status.claims.map(({ oldClaim }) => oldClaim),
+    status.zone,
   );
 
 /** Names the old data that finished moves have left in the namespace, as after a command that was killed. */
@@ -195,7 +208,9 @@ export async function leftoverDataText(
         annotations?.[OLD_VOLUME_OF] !== undefined && deletionTimestamp === undefined,
     )
     .map(({ name }) => name);
-  return names.length === 0 ? '' : oldClaimsText(namespace, names);
+  return names.length === 0
+    ? ''
+    : oldClaimsText(namespace, names, await zoneAmongSeveral(context.client));
 }
 
 /** Names the old data that finished moves have left on these machines, whichever command started them. */
@@ -207,6 +222,7 @@ export async function oldDataOnMachinesText(
     await volumeReports(client, ''),
     ({ metadata }) => metadata.namespace,
   );
+  const zone = await zoneAmongSeveral(client);
   return [...byNamespace]
     .map(([namespace, reports]) => {
       // Until its pods run, a move may go back to the old data.
@@ -216,7 +232,7 @@ export async function oldDataOnMachinesText(
         .filter(({ status }) => status.oldVolumeOf !== undefined && isSettled(status.oldVolumeOf))
         .filter(({ status }) => status.machines.some((machine) => machines.includes(machine)))
         .map(({ metadata }) => metadata.name);
-      return names.length === 0 ? '' : oldClaimsText(namespace, names);
+      return names.length === 0 ? '' : oldClaimsText(namespace, names, zone);
     })
     .join('');
 }

@@ -3,6 +3,7 @@
 import { unchangedKey, type Store } from '../../../consensus/index.ts';
 import { randomUuid, type Clock, type Random } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { Objects } from '../../objects/objects.ts';
 import {
   auxiliaryClaimName,
@@ -27,6 +28,8 @@ export interface VolumeMoveObject {
   readonly status: {
     readonly phase: VolumeMove['phase'];
     readonly node: string;
+    /** Present if there are several zones. */
+    readonly zone?: string | undefined;
     readonly claims: readonly {
       readonly name: string;
       readonly storageClassName: string;
@@ -89,10 +92,12 @@ export function volumeMoves({
       pod: holderName(move, 'target'),
       claim: auxiliaryClaimName(move, name, 'new'),
     };
+    const zone =
+      Object.keys(charterOf(records)?.zones ?? {}).length > 1 ? ownZone(records) : undefined;
     const object = { kind, apiVersion, metadata: { namespace, name } };
     return {
       ...object,
-      status: { phase, node, claims, percent, message: problem?.why, stoppedSeconds, upload },
+      status: { phase, node, zone, claims, percent, message: problem?.why, stoppedSeconds, upload },
     };
   };
   const write = async (
