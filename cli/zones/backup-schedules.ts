@@ -161,6 +161,30 @@ export async function scheduleBackups(
   return replaced;
 }
 
+/** Calls `change` for each other zone that still has this schedule. Resolves with the error messages, by zone. */
+async function changeCopies(
+  { client, inZone }: ScheduleContext,
+  spec: Spec | undefined,
+  change: (holder: Recipient, copy: Spec) => Promise<unknown>,
+): Promise<ReadonlyMap<string, string>> {
+  const known = spec?.zones === undefined ? [] : await knownZones(client);
+  const others = known
+    .filter((zone) => zone !== ownZoneOf(known))
+    .map(({ metadata }) => metadata.name);
+  const failures = new Map<string, string>();
+  for (const zone of others.filter((name) => spec?.zones?.includes(name))) {
+    try {
+      const there = await inZone(zone);
+      const copy = (await scheduleOf(there))?.spec;
+      if (copy !== undefined && copy.lock.salt === spec?.lock.salt)
+        await change({ zone, client: there }, copy);
+    } catch (error) {
+      failures.set(zone, asFailure(error).message);
+    }
+  }
+  return failures;
+}
+
 /** After a namespace was spread: gives this zone's schedule to the zones that now share it. Only warns if that fails. */
 export async function extendSchedule(context: ScheduleContext): Promise<void> {
   const { client, terminal } = context;
@@ -178,6 +202,13 @@ export async function extendSchedule(context: ScheduleContext): Promise<void> {
     if (recipients.length === 0) return;
     const spec = { ...present, origin, zones: [...zones, ...recipients.map(({ zone }) => zone)] };
     await giveTo(context, recipients, spec);
+    const failures = await changeCopies(context, present, ({ client: there }, copy) =>
+      there.api.backupSchedules.create({ spec: { ...copy, zones: spec.zones } }),
+    );
+    for (const [zone, why] of failures)
+      terminal.err(
+        `Warning: zone ${zone} does not learn which zones have the schedule: ${why}\nSet the schedule again once that is fixed.\n`,
+      );
     await client.api.backupSchedules.create({ spec });
   } catch (error) {
     terminal.err(
@@ -187,32 +218,17 @@ export async function extendSchedule(context: ScheduleContext): Promise<void> {
 }
 
 /** Also removes it from the zones that have the same schedule. Resolves with those in which that has failed. */
-export async function removeSchedule({
-  client,
-  terminal,
-  inZone,
-}: ScheduleContext): Promise<readonly string[]> {
+export async function removeSchedule(context: ScheduleContext): Promise<readonly string[]> {
+  const { client, terminal } = context;
   const { spec } = (await scheduleOf(client).catch(() => undefined)) ?? {};
-  const known = spec?.zones === undefined ? [] : await knownZones(client);
-  const others = known.filter(
-    (zone) => zone !== ownZoneOf(known) && spec?.zones?.includes(zone.metadata.name),
-  );
-  const failed: string[] = [];
-  for (const {
-    metadata: { name },
-  } of others) {
-    try {
-      const there = await inZone(name);
-      if ((await scheduleOf(there))?.spec.lock.salt !== spec?.lock.salt) continue;
-      await there.api.backupSchedules.delete(ZONE_SETTINGS);
-      terminal.out(`The schedule was removed in zone ${name}.\n`);
-    } catch (error) {
-      failed.push(name);
-      terminal.err(
-        `Zone ${name} keeps the schedule: ${asFailure(error).message}\nRemove it there: skein backup schedule --off --zone ${name}\n`,
-      );
-    }
-  }
+  const failures = await changeCopies(context, spec, async ({ zone, client: there }) => {
+    await there.api.backupSchedules.delete(ZONE_SETTINGS);
+    terminal.out(`The schedule was removed in zone ${zone}.\n`);
+  });
+  for (const [zone, why] of failures)
+    terminal.err(
+      `Zone ${zone} keeps the schedule: ${why}\nRemove it there: skein backup schedule --off --zone ${zone}\n`,
+    );
   await client.api.backupSchedules.delete(ZONE_SETTINGS);
-  return failed;
+  return [...failures.keys()];
 }

@@ -89,10 +89,18 @@ describe("a database's volume on simulated machines", () => {
           zone,
         });
       assert.doesNotMatch(await schedule('first'), /Zone/);
+      assert.match(
+        await skein('spread shop --over aws,office'),
+        /Zone office .* gets the schedule/,
+      );
+      await skein('spread shop --over aws,office,paris');
+      assert.match(await skein('backup schedule', { zone: 'office' }), /zones aws, office, paris/);
       const protection = await skein('protect shop --survive zone');
       assert.match(protection, /copied to a geo-replicated volume/);
-      assert.match(protection, /Zone paris .* gets the schedule and the bucket's credentials/);
-      assert.match(await schedule('second'), /Zone office .*\nZone paris /);
+      assert.match(
+        await schedule('second'),
+        /Zone office .*\nZone paris .* the bucket's credentials/,
+      );
       assert.match(
         await skein('backup schedule', { zone: 'paris' }),
         /s3:..second, .* zones aws, office, paris/,
