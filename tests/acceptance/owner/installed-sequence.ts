@@ -102,6 +102,7 @@ async function runOnSite(
     machines,
     home,
     canReplicate: false,
+    sharesHome: false,
     programs: SHOP_PROGRAMS,
     faults: createMachineFaults(world, machines),
     writeArchive: async (release) => {

@@ -40,7 +40,6 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   'It is one write of a setting or a credential, and moves nothing itself.': [
     'credential create',
     'credential revoke',
-    'backup schedule',
     'rebalance',
     'eviction',
     'zones grow',
@@ -73,7 +72,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
 /** Together, these have every step that runs another command. */
 const TOURS: readonly Sequence[] = [
   '1 project: add aws 2 kill=6; again; wait 20; move-volume last interrupt=1; again; backup; restore; replace kill=4; again; deploy; rollback; restart db; down; down undeploy; erase; drain web; uncordon; reboot second; look; lose last; remove first',
-  '1 project: upgrade &; wait 3; cancel-upgrade; wait 30; upgrade',
+  '1 project: schedule; upgrade &; wait 3; cancel-upgrade; wait 30; upgrade',
   '1 files goal: move office; evacuate office; wait 30; open office; cordon aws-p01; erase files; purge; apply files; wait 20; lost paris',
   '1 project: add office 1; add paris 1; wait 45; protect zone; wait 20; retire paris',
 ].map(parseSequence);
@@ -91,8 +90,7 @@ async function succeedingCommands(sequence: Sequence): Promise<readonly string[]
 }
 
 describe("the owners' repertoire", () => {
-  it('has each command that changes machines, zones, volumes or projects, unless a reason is listed', async function () {
-    this.timeout(300_000);
+  it('has each command that changes machines, zones, volumes or projects, unless a reason is listed', async () => {
     const repertoire = new Set<string>();
     for (const tour of TOURS)
       for (const name of await succeedingCommands(tour)) repertoire.add(name);

@@ -5,9 +5,19 @@ import type { ExtraResources } from '../../../../actors/api/extra-resources.ts';
 import { formatBehalf } from '../../../../actors/objects/store/write-origin.ts';
 import { blobReader } from '../../../../actors/resources/backup/image-blobs.ts';
 import { backups } from '../../../../actors/resources/backup/backup-resource.ts';
-import type { PeerParts } from '../../../../actors/resources/peer-parts.ts';
+import {
+  scheduledBackups,
+  type ScheduledBackupOptions,
+} from '../../../../actors/peer/backup/scheduled-backups.ts';
+import type { BackupWork } from '../../../../actors/zone/backup/backup-actor.ts';
+import type { OpenedParts, PeerParts } from '../../../../actors/resources/peer-parts.ts';
 import { skeinResources } from '../../../../actors/resources/skein-resources.ts';
-import { clusterRecord, nameKey, peerRecords } from '../../../../actors/zone/pki/records.ts';
+import {
+  clusterRecord,
+  nameKey,
+  peerRecords,
+  sealedAuthorityKey,
+} from '../../../../actors/zone/pki/records.ts';
 import type { Operation } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../../runtime/index.ts';
@@ -56,6 +66,22 @@ export const hostResources = (parts: PeerParts, host: Host): ExtraResources => [
   }),
 ];
 
+/** Only a directory can be their destination, because the simulator has no network. */
+export function hostBackups(
+  parts: OpenedParts,
+  host: Omit<Host, 'leave'> & Pick<ScheduledBackupOptions, 'work' | 'random'>,
+): BackupWork {
+  const readBlob = blobReader(parts, host.work, host.clock);
+  const work = scheduledBackups({ ...host, parts, authority: () => AUTHORITY, readBlob });
+  return {
+    ...work,
+    open: (to, ...rest) => {
+      if (!to.startsWith('/')) throw new Error('buckets are not simulated');
+      return work.open(to, ...rest);
+    },
+  };
+}
+
 /** Writes at the zone's leader, which may write anything. Resolves with whether that succeeded. */
 export async function writeAsLeader(
   cluster: Cluster,
@@ -73,6 +99,7 @@ export async function writeAsLeader(
 export const membershipOf = (name: string, zone: string): readonly Operation[] => [
   peerRecords.at(name).put({ peer: name, name, zone, sealingKey: '', admittedAtMs: 0 }),
   { type: 'put', key: nameKey(name), value: name },
+  { type: 'put', key: sealedAuthorityKey(name), value: '' },
 ];
 
 export async function admitMembers(cluster: Cluster, zone: string): Promise<void> {

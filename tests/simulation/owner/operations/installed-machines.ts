@@ -21,7 +21,7 @@ import {
   createSimulatedCopier,
   type SimulatedFiles,
 } from '../../simulated-files.ts';
-import { hostResources } from './host-resources.ts';
+import { hostBackups, hostResources } from './host-resources.ts';
 import { createSimulatedLoadedBlobs } from './simulated-blobs.ts';
 import { createSimulatedImageEngine, type SimulatedImageEngine } from './simulated-image-engine.ts';
 import type { SimulatedRegistry } from './simulated-registry.ts';
@@ -204,6 +204,8 @@ export function createInstalledMachines(
       api: {
         ...api,
         zoneHttp: zoneHttpAdapter(clock, log),
+        backups: (parts) =>
+          hostBackups(parts, { ...host, random: ports.random, work: () => life.peer?.work }),
         extras: (parts) => {
           // A real peer's host runs this loop.
           spawnLoop(

@@ -121,8 +121,9 @@ export function generateProjectSequence(seed: number): Sequence {
   const varied = (text: string, share: number): readonly string[] =>
     OPERATION_STEP.test(text) && random.float() < share ? vary(random, among, text) : [text];
 
+  const grown = growth.flatMap((text) => varied(text, variedShare / 4));
   const texts = [
-    ...growth.flatMap((text) => varied(text, variedShare / 4)),
+    ...variant(grown, grown, ['schedule', ...grown], [...grown, 'schedule']),
     `wait ${among(1, 20, 20)}`,
   ];
   for (let count = 0; count < LENGTH; count++) {

@@ -1,8 +1,14 @@
 // The owner's operations on the project and its volume.
 
-import { existsSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { NAMESPACE } from '../applications.ts';
+import {
+  hasRoomForClaim,
+  IN_NAMESPACE,
+  insist,
+  isDatabaseFree,
+  mayStop,
+  START_SECONDS,
+} from './database-steps.ts';
 import { CLAIM, VERSION_LABEL, writeProject } from './project-files.ts';
 import {
   alternativesTo,
@@ -14,16 +20,6 @@ import {
   type PlanOperation,
   type ProjectOwner,
 } from './project-owner.ts';
-
-const IN_NAMESPACE = `--namespace ${NAMESPACE}`;
-const BACKUP = 'shop.backup';
-const PASSPHRASE_FLAG = '--passphrase-file passphrase';
-/** For a pod that nothing keeps from starting. */
-const START_SECONDS = 60;
-
-/** Whether the database could run, as far as the owner knows. */
-const isDatabaseFree = ({ cordoned, project }: ProjectOwner): boolean =>
-  cordoned.size === 0 && !project.mayBeBroken && !project.isStopped;
 
 async function unlessWriting(owner: ProjectOwner): Promise<string | undefined> {
   const isFine = !isDatabaseFree(owner) || (await owner.database.writesWithin(START_SECONDS));
@@ -153,98 +149,6 @@ const moveToZone: PlanOperation = (owner, [zone = '']) => {
   };
 };
 
-const backUp: PlanOperation = (owner) => {
-  const { project, home, database } = owner;
-  if (project.isStopped) return undefined;
-  const writes = database.writes();
-  writeFileSync(join(home, 'passphrase'), 'a passphrase of some length');
-  return {
-    line: `backup ${BACKUP} --volumes ${PASSPHRASE_FLAG}`,
-    isPossible: () => isDatabaseFree(owner),
-    brokenPromise: async () =>
-      existsSync(join(home, `${BACKUP}.volumes`, `${NAMESPACE}.${CLAIM}`))
-        ? undefined
-        : 'the backup lacks the claim',
-    finish: (isDone) => void (isDone && (project.savedWrites = writes)),
-  };
-};
-
-const mayStop = (owner: ProjectOwner): boolean =>
-  owner.unfinished.size === 0 && isDatabaseFree(owner);
-
-/** A new replicated volume needs two machines. */
-const hasRoomForClaim = (owner: ProjectOwner): boolean =>
-  owner.project.goal !== 'machine' || installedMachines(owner, databaseZone(owner)).length >= 2;
-
-/** Repeats a step that the owner cannot skip, until the faults let it succeed. */
-async function insist(owner: ProjectOwner, line: string): Promise<void> {
-  const { world, faults, running } = owner;
-  for (;;) {
-    const startMs = world.clock.monotonicMs();
-    const { isDone, output } = await owner.skein(line);
-    if (isDone) return;
-    if (faults.isCalmSince(startMs) && running.size === 1)
-      world.fail('refused', `skein ${line} failed: ${output.trim()}`);
-    await world.sleep(START_SECONDS);
-  }
-}
-
-/** Replaces the database's claim with that of the backup. The owner does nothing else with the project meanwhile. */
-const restore: PlanOperation = (owner) => {
-  const { project, database, skein } = owner;
-  const { savedWrites } = project;
-  if (savedWrites === undefined || !mayStop(owner) || !hasRoomForClaim(owner)) return undefined;
-  project.isStopped = true;
-  let isDeleted = false;
-  return {
-    line: `restore ${BACKUP} pvc/${CLAIM} ${IN_NAMESPACE} ${PASSPHRASE_FLAG}`,
-    prepare: async () => {
-      if (isDeleted) return true;
-      await insist(owner, 'compose stop db');
-      database.keepOnly(savedWrites);
-      await insist(owner, `delete pvc ${CLAIM} --ignore-not-found ${IN_NAMESPACE}`);
-      isDeleted = true;
-      return true;
-    },
-    isPossible: () => owner.cordoned.size === 0,
-    finish: async () => {
-      if (!(await skein('compose start db')).isDone) owner.remedies.add('compose start db');
-      project.isStopped = false;
-    },
-  };
-};
-
-/** Puts the claim back while the database runs. Its writes meanwhile are given up, whichever volume it ends with. */
-const replace: PlanOperation = (owner) => {
-  const { project, database } = owner;
-  const { savedWrites } = project;
-  if (savedWrites === undefined || !mayStop(owner) || !hasRoomForClaim(owner)) return undefined;
-  project.isStopped = true;
-  let isPrepared = false;
-  let unsavedWrite: number | undefined;
-  return {
-    line: `restore ${BACKUP} pvc/${CLAIM} --replace ${IN_NAMESPACE} ${PASSPHRASE_FLAG}`,
-    prepare: async () => {
-      if (isPrepared) return true;
-      isPrepared = true;
-      if (await database.writesWithin(START_SECONDS)) unsavedWrite = database.writes().at(-1);
-      database.recordWrites(false);
-      database.keepOnly(savedWrites);
-      return true;
-    },
-    isPossible: () => owner.cordoned.size === 0,
-    brokenPromise: async () => {
-      if (!(await database.writesWithin(START_SECONDS))) return 'the database does not run';
-      const isOld = unsavedWrite !== undefined && (await database.has(unsavedWrite));
-      return isOld ? 'the database still has its old data' : undefined;
-    },
-    finish: () => {
-      database.recordWrites(true);
-      project.isStopped = false;
-    },
-  };
-};
-
 /** `restart SERVICE` */
 const restart: PlanOperation = (owner, [service]) =>
   owner.project.isStopped
@@ -306,9 +210,6 @@ export const PROJECT_OPERATIONS: Readonly<Record<string, PlanOperation>> = {
   protect,
   'move-volume': moveVolume,
   move: moveToZone,
-  backup: backUp,
-  restore,
-  replace,
   restart,
   down: takeDown,
   erase,

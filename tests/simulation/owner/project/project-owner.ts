@@ -65,6 +65,7 @@ export interface ProjectOwner extends ProjectSite {
     reachedGoal: 'machine' | 'zone' | undefined;
     /** The database's writes that the backup must have. */
     savedWrites: readonly number[] | undefined;
+    hasSchedule: boolean;
   };
 }
 

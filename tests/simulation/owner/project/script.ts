@@ -11,6 +11,7 @@ import { checkDoctor, checkReach } from './laptop-checks.ts';
 import { findLeftovers } from './leftovers.ts';
 import { MACHINE_OPERATIONS } from './machine-operations.ts';
 import { watchPlannedWork } from './planned-work-checks.ts';
+import { awaitScheduledBackup, BACKUP_OPERATIONS } from './backup-operations.ts';
 import { PROJECT_OPERATIONS } from './project-operations.ts';
 import {
   chooseMachine,
@@ -21,7 +22,12 @@ import {
 import { UPGRADE_OPERATIONS } from './upgrade-operations.ts';
 import { createSiteFaults, SETTLE_SECONDS } from './site-faults.ts';
 
-const OPERATIONS = { ...MACHINE_OPERATIONS, ...UPGRADE_OPERATIONS, ...PROJECT_OPERATIONS };
+const OPERATIONS = {
+  ...MACHINE_OPERATIONS,
+  ...UPGRADE_OPERATIONS,
+  ...BACKUP_OPERATIONS,
+  ...PROJECT_OPERATIONS,
+};
 const DISTURBANCE = /^(kill|interrupt)=(\d+)$/;
 const RECOVERY_SECONDS = 180;
 /** Temporary objects may expire. */
@@ -126,6 +132,7 @@ export function projectScript(site: ProjectSite, { setup, steps }: Sequence): Ow
       goal: 'nothing',
       reachedGoal: undefined,
       savedWrites: undefined,
+      hasSchedule: false,
     },
   };
   const attempt = createAttempts(owner);
@@ -146,5 +153,6 @@ export function projectScript(site: ProjectSite, { setup, steps }: Sequence): Ow
     await checkEnd(owner);
     // Repeated operations may have had company, so that none of their refusals was judged.
     await performStep(owner, attempt, parseStep('deploy'));
+    if (await awaitScheduledBackup(owner)) await performStep(owner, attempt, parseStep('replace'));
   };
 }

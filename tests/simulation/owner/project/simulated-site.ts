@@ -166,6 +166,7 @@ export async function openSimulatedSite(
     machines: [...described.values()],
     home,
     canReplicate: true,
+    sharesHome: true,
     programs: SIMULATED_PROGRAMS,
     skein,
     commandCount: () => commandCount,

@@ -56,6 +56,8 @@ export interface ProjectSite {
   readonly home: string;
   /** Whether the machines have DRBD, which the goal `machine` needs. */
   readonly canReplicate: boolean;
+  /** Whether the machines can write scheduled backups below `home`. */
+  readonly sharesHome: boolean;
   readonly programs: ProjectPrograms;
   /** Runs `skein LINE` on the laptop, with whatever login it has. */
   readonly skein: (line: string, disturbance?: Disturbance) => Promise<CommandResult>;
