@@ -56,6 +56,7 @@ export {
   TORN_PREFIX,
   volumeFolder,
 } from './zone/backup/backup-file.ts';
+export { ALL_ZONES_MARKER } from './peer/host/restore/lost-federation.ts';
 export type { FileSource } from './zone/backup/backup-file.ts';
 export { isBackedUp, type BackedUpImage } from './zone/backup/backup-contents.ts';
 export type { BucketAccess } from './zone/backup/backup-destination.ts';

@@ -10,7 +10,7 @@ import {
 import type { ListedBackup } from './backup-folder.ts';
 
 /** The zones of a schedule begin their backups at about the same time. */
-const SAME_RUN_MS = 300_000;
+export const SAME_RUN_MS = 300_000;
 
 export interface ClaimCopy {
   /** The name of the backup that has it. */

@@ -1,19 +1,61 @@
 // Prepares the restore of a lost cluster: shows what would come back, and makes the files that its first peer needs.
 
-import { claimFileName, readBackupLabel } from '../../actors/index.ts';
+import { ALL_ZONES_MARKER, claimFileName, readBackupLabel } from '../../actors/index.ts';
+import { SkeinError } from '../../runtime/index.ts';
 import { hasImage, imagesIn } from './backup-images.ts';
-import { restoreArgumentsOf, type Backup } from './opened-backup.ts';
+import { relatedClusters, SAME_RUN_MS } from './backup-choice.ts';
+import { restoreArgumentsOf, unlockBackup, type Backup } from './opened-backup.ts';
 
 export const STATE_FILE = 'state.backup';
 /** Among the stand-ins for a backup's claims: the command that has made them fills the claims. */
 export const STAND_IN_MARKER = 'stand-ins+';
 const READ_BYTES = 8 << 20;
 
+export interface LostCluster extends Backup {
+  /** Present if the other zones are lost too: the last backup of each that has one. */
+  readonly lostZones?: readonly Backup[];
+}
+
+/** The last backups of the zones that the federation had at the time of this one. */
+async function openOtherZones(backup: Backup): Promise<readonly Backup[]> {
+  const { folder, chosen, backups, passphrase, federation, untilMs = Infinity } = backup;
+  const related = relatedClusters(backups, chosen.cluster);
+  const others = backups.filter(
+    ({ cluster, timeMs }) =>
+      cluster !== chosen.cluster && related.has(cluster) && timeMs <= untilMs,
+  );
+  const opened: Backup[] = [];
+  for (const last of new Map(others.map((one) => [one.cluster, one])).values()) {
+    const file = folder.file(last.name);
+    if (!federation.otherZones.includes((await readBackupLabel(file)).zone)) continue;
+    try {
+      opened.push(await unlockBackup({ ...backup, chosen: last, file }, passphrase));
+    } catch (error) {
+      // That zone has got a schedule of its own since.
+      if (!(error instanceof SkeinError && error.code === 'unauthorized')) throw error;
+    }
+  }
+  return opened;
+}
+
+/** With `mayChoose`, the new cluster continues the zone that was the home zone of most namespaces in the last run. */
+export async function withLostZones(backup: Backup, mayChoose: boolean): Promise<LostCluster> {
+  const zones = [backup, ...(await openOtherZones(backup))];
+  const [best = backup] = zones
+    .filter(({ chosen }) => mayChoose && chosen.timeMs >= backup.chosen.timeMs - SAME_RUN_MS)
+    .toSorted((a, b) => b.federation.home.length - a.federation.home.length);
+  return { ...best, lostZones: zones.filter((zone) => zone !== best) };
+}
+
 const section = (title: string, names: readonly string[]): string =>
   names.length === 0 ? '' : `${title}:\n${names.map((name) => `  ${name}\n`).join('')}`;
 
-function contentsText(backup: Backup): string {
-  const { claims } = backup.manifest;
+function contentsText(backup: LostCluster): string {
+  const { manifest, federation, lostZones = [] } = backup;
+  const ofOtherZones = lostZones
+    .flatMap((zone) => zone.manifest.claims)
+    .filter((claim) => federation.spread.some((namespace) => claim.startsWith(`${namespace}/`)));
+  const claims = [...new Set([...manifest.claims, ...ofOtherZones])];
   const saved = claims.filter((claim) =>
     backup.copies.has(claimFileName(...(claim.split('/') as [string, string]))),
   );
@@ -35,7 +77,28 @@ function contentsText(backup: Backup): string {
   ].join('');
 }
 
-const zonesText = (zone: string, namespaces: readonly string[]): string =>
+/** The commands that restore the namespaces that only the other lost zones had. */
+export const otherNamespacesText = ({ federation, lostZones = [] }: LostCluster): string =>
+  section(
+    'Other zones had namespaces of their own. Restore those that you need afterwards',
+    lostZones.flatMap(({ file, federation: { namespaces }, manifest }) =>
+      namespaces
+        .filter(
+          (name) =>
+            !federation.namespaces.includes(name) ||
+            (!federation.spread.includes(name) &&
+              manifest.claims.some((claim) => claim.startsWith(`${name}/`))),
+        )
+        .map((name) => `skein restore ${file.path} -n ${name}`),
+    ),
+  );
+
+const lostZonesText = ({ federation: { otherZones } }: Backup): string =>
+  otherZones.length === 0
+    ? ''
+    : `The zones ${otherZones.join(', ')} are given up too. Their spread namespaces will run in this cluster alone.\n`;
+
+const homeText = (zone: string, namespaces: readonly string[]): string =>
   namespaces.length === 0
     ? ''
     : `This zone was the home zone of these namespaces: ${namespaces.join(', ')}. Other zones keep their newer state until you choose:\n` +
@@ -43,14 +106,24 @@ const zonesText = (zone: string, namespaces: readonly string[]): string =>
       '  to roll it back: skein zones accept NAMESPACE, in each other zone\n' +
       'Zones that still run release 0.2.0 roll back at once: upgrade them first.\n';
 
+const zonesText = (zone: string, { home, otherZones }: Backup['federation']): string =>
+  otherZones.length === 0
+    ? ''
+    : `${homeText(zone, home)}The zone will rejoin ${otherZones.join(', ')}. If all zones are lost, add --all-zones instead.\n`;
+
 /** What would come back, for the user who must confirm it. */
-export async function restorationText(backup: Backup): Promise<string> {
+export async function restorationText(backup: LostCluster): Promise<string> {
   const { cluster, zone, createdAt } = await readBackupLabel(backup.file);
-  const machines = backup.manifest.peers.map(
-    ({ name, addresses }) => `${name} ${addresses.join(' ')}`,
+  const { lostZones, federation } = backup;
+  const machines = [backup, ...(lostZones ?? [])].flatMap(({ manifest }) =>
+    manifest.peers.map(({ name, addresses }) => `${name} ${addresses.join(' ')}`),
   );
   const title = `Cluster ${cluster} will be restored as of ${createdAt}, without its old machines`;
-  return section(title, machines) + contentsText(backup) + zonesText(zone, backup.federation.home);
+  const zones =
+    lostZones === undefined
+      ? zonesText(zone, federation)
+      : lostZonesText(backup) + otherNamespacesText(backup);
+  return section(title, machines) + contentsText(backup) + zones;
 }
 
 /** The encrypted file with the cluster's state. */
@@ -67,7 +140,8 @@ export async function readStateFile({ file: { source, path } }: Backup): Promise
 }
 
 /** The first peer lets a claim wait for its data if the folder beside `STATE_FILE` has a file of its name. */
-export const standInsOf = ({ copies }: Backup): readonly string[] => [
+export const standInsOf = ({ copies, lostZones }: LostCluster): readonly string[] => [
   STAND_IN_MARKER,
+  ...(lostZones === undefined ? [] : [ALL_ZONES_MARKER]),
   ...copies.keys(),
 ];

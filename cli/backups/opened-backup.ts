@@ -28,6 +28,8 @@ export interface BackupCriteria {
   /** Of a folder with backups of several clusters: the running one, or the zone to restore. */
   readonly cluster?: string | undefined;
   readonly zone?: string | undefined;
+  /** Any zone will do, if all backups are of one federation. That is the default for a running cluster. */
+  readonly isAnyZone?: boolean;
 }
 
 export interface FoundBackup {
@@ -60,11 +62,11 @@ async function withRelatives(
   return [...others, chosen].sort((a, b) => a.timeMs - b.timeMs);
 }
 
-/** Refuses to guess between clusters, unless they are zones of one federation and the running cluster is another of them. */
+/** Refuses to guess between clusters. */
 async function chooseLatest(
   folder: BackupFolder,
   backups: readonly ListedBackup[],
-  { cluster, zone }: BackupCriteria,
+  { cluster, zone, isAnyZone = cluster !== undefined }: BackupCriteria,
 ): Promise<ListedBackup> {
   const latest = [...new Map(backups.map((one) => [one.cluster, one])).values()];
   const own = latest.find((one) => one.cluster === cluster);
@@ -75,15 +77,17 @@ async function chooseLatest(
   const fitting = latest.filter((_one, index) => zone === undefined || zones[index] === zone);
   if (fitting.length === 1) return fitting[0]!;
   const isOneFederation = relatedClusters(backups, latest[0]!.cluster).size === latest.length;
-  if (cluster !== undefined && isOneFederation) return backups.at(-1)!;
+  if (isAnyZone && zone === undefined && isOneFederation) return backups.at(-1)!;
   const lines = latest.map(
     ({ name }, index) => `  ${folder.file(name).path} (zone ${zones[index]})\n`,
   );
   const problem =
     fitting.length === 0 ? `no backup of zone ${zone}` : 'backups of several zones or clusters';
-  throw refused(
-    `${folder.location} has ${problem}. Name one of these instead of the folder:\n${lines.join('').trimEnd()}`,
-  );
+  const remedy =
+    isOneFederation && zone === undefined
+      ? 'If all zones are lost, add --all-zones. Otherwise choose one with --zone'
+      : 'Name one of these instead of the folder';
+  throw refused(`${folder.location} has ${problem}. ${remedy}:\n${lines.join('').trimEnd()}`);
 }
 
 /** Needs no passphrase. */

@@ -14,6 +14,8 @@ import {
   STAND_IN_MARKER,
   standInsOf,
   STATE_FILE,
+  withLostZones,
+  type LostCluster,
 } from './lost-cluster.ts';
 import { findBackup, unlockBackup, type Backup } from './opened-backup.ts';
 import { neededPassphrase, passphraseFlag } from './passphrase-flags.ts';
@@ -28,6 +30,7 @@ export const restoreFlags: FlagDefinitions = {
     help: 'restore a lost cluster from a backup, a directory of backups or a bucket',
   },
   ...atFlag,
+  'all-zones': { help: 'with --restore: all zones are lost, and come back as one' },
   ...passphraseFlag,
   yes: { help: 'with --restore: confirm that the old machines are permanently gone' },
 };
@@ -38,20 +41,31 @@ const QUESTION =
 
 type Prompting = Pick<Invocation, 'args' | 'terminal'>;
 
+export function refuseWithoutRestore(args: Invocation['args'], flags: readonly string[]): void {
+  const stray = flags.find((flag) => args.isSet(flag) !== undefined);
+  if (stray !== undefined && args.text('restore') === undefined)
+    throw wrongUsage(`--${stray} needs --restore.`);
+}
+
 /** The passphrase is asked for only if there is a backup. */
 export async function openLostCluster(
   { args, terminal }: Prompting,
   location: string,
-): Promise<Backup> {
-  const found = await findBackup(await openFolder(terminal, location), {
-    untilMs: untilMsOf(args),
-    zone: args.text('zone'),
-  });
-  return unlockBackup(found, await neededPassphrase(args, terminal));
+): Promise<LostCluster> {
+  const [zone, isAllZones] = [args.text('zone'), args.isSet('all-zones') === true];
+  const folder = await openFolder(terminal, location);
+  const found = await findBackup(folder, { untilMs: untilMsOf(args), zone, isAnyZone: isAllZones });
+  const backup = await unlockBackup(found, await neededPassphrase(args, terminal));
+  return isAllZones
+    ? withLostZones(backup, zone === undefined && folder.named === undefined)
+    : backup;
 }
 
 /** Describes the backup, and has the user confirm that its machines are gone. */
-export async function confirmLoss({ args, terminal }: Prompting, backup: Backup): Promise<void> {
+export async function confirmLoss(
+  { args, terminal }: Prompting,
+  backup: LostCluster,
+): Promise<void> {
   terminal.err(await restorationText(backup));
   if (args.isSet('yes') === true) return;
   if (!terminal.isInteractive)
@@ -65,9 +79,10 @@ export async function confirmLoss({ args, terminal }: Prompting, backup: Backup)
 export type RestoringOptions = HostOptions & { readonly backup?: Backup | undefined };
 
 /** The peer reads only one file and its folder, on this machine. */
-async function localFileOf(backup: Backup, dataDirectory: string): Promise<string> {
-  const { folder, file, chosen, copies } = backup;
+async function localFileOf(backup: LostCluster, dataDirectory: string): Promise<string> {
+  const { folder, file, chosen, copies, lostZones } = backup;
   if (
+    lostZones === undefined &&
     !isBucket(folder.location) &&
     [...copies.values()].every((copy) => copy.backup === chosen.name)
   )
@@ -89,8 +104,7 @@ export async function withRestoration(
   options: HostOptions,
 ): Promise<RestoringOptions> {
   const given = invocation.args.text('restore');
-  if (given === undefined && invocation.args.text('at') !== undefined)
-    throw wrongUsage('--at needs --restore.');
+  refuseWithoutRestore(invocation.args, ['at', 'all-zones']);
   if (given === undefined) return options;
   if (options.join !== undefined) {
     throw wrongUsage(

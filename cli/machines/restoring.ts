@@ -2,8 +2,13 @@
 // have joined, this computer loads the images and fills the claims. A second run finishes what is left.
 
 import { volumeFolder } from '../../actors/index.ts';
-import { readStateFile, standInsOf, STATE_FILE } from '../backups/lost-cluster.ts';
-import type { Backup } from '../backups/opened-backup.ts';
+import {
+  otherNamespacesText,
+  readStateFile,
+  standInsOf,
+  STATE_FILE,
+  type LostCluster,
+} from '../backups/lost-cluster.ts';
 import { fillPendingClaims } from '../backups/pending-claims.ts';
 import { awaitWorkloads } from '../backups/workload-health.ts';
 import type { OperationContext, Session } from '../client/session.ts';
@@ -15,7 +20,7 @@ const STAGING = '/var/lib/skein-restore';
 const START_TIMEOUT_MS = 600_000;
 
 export interface Restoration {
-  readonly backup: Backup;
+  readonly backup: LostCluster;
   /** Throws unless the user confirms that the old machines are gone. */
   readonly confirm: () => Promise<void>;
 }
@@ -69,4 +74,5 @@ export async function finishRestoration(
   context.terminal.out(
     'The cluster is restored, and its workloads run. Point your DNS names to the new machines.\n',
   );
+  context.terminal.err(otherNamespacesText(backup));
 }

@@ -7,7 +7,12 @@ import { openSession, type Session } from '../../client/session.ts';
 import { parsePassedFlags } from '../service/service-flags.ts';
 import { removeMachines } from '../removing.ts';
 import { rebootMachines } from '../rebooting.ts';
-import { confirmLoss, openLostCluster, restoreFlags } from '../../backups/restore-flags.ts';
+import {
+  confirmLoss,
+  openLostCluster,
+  refuseWithoutRestore,
+  restoreFlags,
+} from '../../backups/restore-flags.ts';
 import { addMachines } from '../adding.ts';
 import { secondsFlag } from '../../shell/argument-checks.ts';
 
@@ -60,9 +65,7 @@ const add: Command = {
     if (passed.text('name') !== undefined && args.positionals.length > 1)
       throw wrongUsage('--name is for one machine.');
     const location = args.text('restore');
-    const stray = ['at', 'passphrase-file'].find((flag) => args.text(flag) !== undefined);
-    if (location === undefined && stray !== undefined)
-      throw wrongUsage(`--${stray} needs --restore.`);
+    refuseWithoutRestore(args, ['at', 'all-zones', 'passphrase-file']);
     const backup = location === undefined ? undefined : await openLostCluster(invocation, location);
     // Here --zone may name a zone that does not exist yet.
     let opened: Session | undefined;

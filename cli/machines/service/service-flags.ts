@@ -58,7 +58,16 @@ export function parsePassedFlags(
 }
 
 /** The flags that apply only to the first start, which joins or restores a cluster. */
-const FIRST_START = ['join', 'token', 'token-file', 'restore', 'at', 'passphrase-file', 'yes'];
+const FIRST_START = [
+  'join',
+  'token',
+  'token-file',
+  'restore',
+  'at',
+  'all-zones',
+  'passphrase-file',
+  'yes',
+];
 const LASTING = Object.keys(hostFlags).filter((name) => !FIRST_START.includes(name));
 const PATHS = [
   'data',

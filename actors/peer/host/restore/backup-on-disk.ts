@@ -3,8 +3,8 @@
 import { withoutWildcards } from '../../../../mesh/index.ts';
 import { nodeDisk, readValues } from '../../../../consensus/index.ts';
 import type { KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
-import { parseObject } from '../../../objects/store/object-codec.ts';
-import { parseStoreKey } from '../../../objects/store/object-keys.ts';
+import { parseObject, parseStored } from '../../../objects/store/object-codec.ts';
+import { parseStoreKey, storePrefix } from '../../../objects/store/object-keys.ts';
 import { charterKey, charterOf, ownZone, ownZoneKey } from '../../../objects/federation/charter.ts';
 import {
   CHANGES_VERSION,
@@ -23,6 +23,7 @@ import type { BackupLock } from '../../../zone/backup/backup-key.ts';
 import { openedText } from '../../../objects/store/sealing/sealing-store.ts';
 import type { SecretKey } from '../../../objects/store/sealing/secret-cipher.ts';
 import { secretKeysIn, type BackupManifest } from '../../../resources/backup/backup-source.ts';
+import { WAS_SPREAD } from './lost-federation.ts';
 import { asNew, inOrder, isRestored } from './restored-objects.ts';
 
 /** A path on this machine, or in another source. */
@@ -54,6 +55,8 @@ export async function checkBackup(file: BackupFile, passphrase: string): Promise
 }
 
 export interface BackedUpFederation {
+  readonly namespaces: readonly string[];
+  /** The namespaces that the zone shares with others, or shared until all zones were lost. */
   readonly spread: readonly string[];
   /** The spread namespaces for which the zone was the home zone. */
   readonly home: readonly string[];
@@ -67,12 +70,23 @@ export async function federationIn(
 ): Promise<BackedUpFederation> {
   const { state, close } = await openBackup<BackupManifest>(...locate(file), passphrase);
   try {
-    const values = await readValues(state, (key) => key === charterKey || key === ownZoneKey);
+    const isNamespace = (key: string): boolean => key.startsWith(storePrefix('Namespace'));
+    const values = await readValues(
+      state,
+      (key) => key === charterKey || key === ownZoneKey || isNamespace(key),
+    );
+    const stored = values
+      .filter(({ key }) => isNamespace(key))
+      .map((kv) => parseStored(kv).metadata);
     const records = { get: (key: string) => values.find((kv) => kv.key === key) };
     const { namespaces = {}, zones = {} } = charterOf(records) ?? {};
     const spread = Object.keys(namespaces);
+    const wereSpread = stored.flatMap(({ name, annotations }) =>
+      annotations?.[WAS_SPREAD] === undefined ? [] : name,
+    );
     return {
-      spread,
+      namespaces: stored.map(({ name }) => name),
+      spread: [...spread, ...wereSpread],
       home: spread.filter((namespace) => namespaces[namespace]!.home === ownZone(records)),
       otherZones: Object.keys(zones).filter((zone) => zone !== ownZone(records)),
     };

@@ -13,9 +13,15 @@ import { writeCredentials, type Credentials } from '../../../zone/pki/file-crede
 import { bootstrapCredentials, bootstrapRecords } from '../../../zone/pki/bootstrap.ts';
 import type { Issuer } from '../../../zone/pki/certificate-issuer.ts';
 import { apiAddressOf, FIRST_NETWORK } from '../../../objects/routing/zone-network.ts';
-import { openBackup, readLabel, volumeFile } from '../../../zone/backup/backup-file.ts';
+import {
+  openBackup,
+  readLabel,
+  volumeFile,
+  volumeFolder,
+} from '../../../zone/backup/backup-file.ts';
 import type { BackupLabel } from '../../../zone/backup/backup-file.ts';
 import { secretKeysIn, type BackupManifest } from '../../../resources/backup/backup-source.ts';
+import { ALL_ZONES_MARKER, removeFederation } from './lost-federation.ts';
 import { removeStaleState } from './stale-state.ts';
 import { hostLabel } from '../host-machine.ts';
 import type { HostOptions } from '../host-options.ts';
@@ -73,9 +79,15 @@ export async function restoreZone(
       random,
       changes: function* (view) {
         const nowMs = clock.wallMs();
-        yield* removeStaleState(view, nowMs, (namespace, claim) =>
-          existsSync(volumeFile(file, namespace, claim)),
-        );
+        const hasData = (namespace: string, claim: string): boolean =>
+          existsSync(volumeFile(file, namespace, claim));
+        yield* removeStaleState(view, nowMs, hasData);
+        if (existsSync(`${volumeFolder(file)}/${ALL_ZONES_MARKER}`))
+          yield* removeFederation(
+            view,
+            { images: manifest.images ?? [], hasData },
+            { nowMs, random },
+          );
         yield bootstrapRecords(founder, authority, nowMs);
         yield secretKeysIn(manifest).map((key) =>
           boxTo(identity.peer, identity.sealing.publicKey, key),

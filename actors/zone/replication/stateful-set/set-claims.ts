@@ -76,7 +76,7 @@ export function claimWrites(
   );
 }
 
-function newClaim(
+export function newClaim(
   set: StatefulSet,
   template: PersistentVolumeClaim,
   name: string,
