@@ -96,7 +96,7 @@ export const otherNamespacesText = ({ federation, lostZones = [] }: LostCluster)
 const lostZonesText = ({ federation: { otherZones } }: Backup): string =>
   otherZones.length === 0
     ? ''
-    : `The zones ${otherZones.join(', ')} are given up too. Their spread namespaces will run in this cluster alone.\n`;
+    : `These zones are given up too: ${otherZones.join(', ')}. Their spread namespaces will run in this cluster alone.\n`;
 
 const homeText = (zone: string, namespaces: readonly string[]): string =>
   namespaces.length === 0
