@@ -1,51 +1,14 @@
 // Prepares the restore of a lost cluster: shows what would come back, and makes the files that its first peer needs.
 
 import { ALL_ZONES_MARKER, claimFileName, readBackupLabel } from '../../actors/index.ts';
-import { SkeinError } from '../../runtime/index.ts';
 import { hasImage, imagesIn } from './backup-images.ts';
-import { relatedClusters, SAME_RUN_MS } from './backup-choice.ts';
-import { restoreArgumentsOf, unlockBackup, type Backup } from './opened-backup.ts';
+import { namespacesOfOtherZones, type LostCluster } from './lost-zones.ts';
+import { restoreArgumentsOf, type Backup } from './opened-backup.ts';
 
 export const STATE_FILE = 'state.backup';
 /** Among the stand-ins for a backup's claims: the command that has made them fills the claims. */
 export const STAND_IN_MARKER = 'stand-ins+';
 const READ_BYTES = 8 << 20;
-
-export interface LostCluster extends Backup {
-  /** Present if the other zones are lost too: the last backup of each that has one. */
-  readonly lostZones?: readonly Backup[];
-}
-
-/** The last backups of the zones that the federation had at the time of this one. */
-async function openOtherZones(backup: Backup): Promise<readonly Backup[]> {
-  const { folder, chosen, backups, passphrase, federation, untilMs = Infinity } = backup;
-  const related = relatedClusters(backups, chosen.cluster);
-  const others = backups.filter(
-    ({ cluster, timeMs }) =>
-      cluster !== chosen.cluster && related.has(cluster) && timeMs <= untilMs,
-  );
-  const opened: Backup[] = [];
-  for (const last of new Map(others.map((one) => [one.cluster, one])).values()) {
-    const file = folder.file(last.name);
-    if (!federation.otherZones.includes((await readBackupLabel(file)).zone)) continue;
-    try {
-      opened.push(await unlockBackup({ ...backup, chosen: last, file }, passphrase));
-    } catch (error) {
-      // That zone has got a schedule of its own since.
-      if (!(error instanceof SkeinError && error.code === 'unauthorized')) throw error;
-    }
-  }
-  return opened;
-}
-
-/** With `mayChoose`, the new cluster continues the zone that was the home zone of most namespaces in the last run. */
-export async function withLostZones(backup: Backup, mayChoose: boolean): Promise<LostCluster> {
-  const zones = [backup, ...(await openOtherZones(backup))];
-  const [best = backup] = zones
-    .filter(({ chosen }) => mayChoose && chosen.timeMs >= backup.chosen.timeMs - SAME_RUN_MS)
-    .toSorted((a, b) => b.federation.home.length - a.federation.home.length);
-  return { ...best, lostZones: zones.filter((zone) => zone !== best) };
-}
 
 const section = (title: string, names: readonly string[]): string =>
   names.length === 0 ? '' : `${title}:\n${names.map((name) => `  ${name}\n`).join('')}`;
@@ -77,19 +40,11 @@ function contentsText(backup: LostCluster): string {
   ].join('');
 }
 
-/** The commands that restore the namespaces that only the other lost zones had. */
-export const otherNamespacesText = ({ federation, lostZones = [] }: LostCluster): string =>
+export const otherNamespacesText = (backup: LostCluster): string =>
   section(
     'Other zones had namespaces of their own. Restore those that you need afterwards',
-    lostZones.flatMap(({ file, federation: { namespaces }, manifest }) =>
-      namespaces
-        .filter(
-          (name) =>
-            !federation.namespaces.includes(name) ||
-            (!federation.spread.includes(name) &&
-              manifest.claims.some((claim) => claim.startsWith(`${name}/`))),
-        )
-        .map((name) => `skein restore ${file.path} -n ${name}`),
+    namespacesOfOtherZones(backup).map(
+      ({ path, namespace }) => `skein restore ${path} -n ${namespace}`,
     ),
   );
 

@@ -14,9 +14,8 @@ import {
   STAND_IN_MARKER,
   standInsOf,
   STATE_FILE,
-  withLostZones,
-  type LostCluster,
 } from './lost-cluster.ts';
+import { withLostZones, type LostCluster } from './lost-zones.ts';
 import { findBackup, unlockBackup, type Backup } from './opened-backup.ts';
 import { neededPassphrase, passphraseFlag } from './passphrase-flags.ts';
 import { atFlag, untilMsOf } from './volume-flags.ts';

@@ -7,8 +7,8 @@ import {
   readStateFile,
   standInsOf,
   STATE_FILE,
-  type LostCluster,
 } from '../backups/lost-cluster.ts';
+import type { LostCluster } from '../backups/lost-zones.ts';
 import { fillPendingClaims } from '../backups/pending-claims.ts';
 import { awaitWorkloads } from '../backups/workload-health.ts';
 import type { OperationContext, Session } from '../client/session.ts';
