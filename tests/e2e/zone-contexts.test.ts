@@ -1,7 +1,7 @@
 // The contexts of a federation with real peers and kubectl, and `skein --zone` through a peer that forwards it.
 
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { clientsOrSkip } from '../clients/clients.ts';
 import { run, temporaryDirectory, type Ran } from './cluster.ts';
@@ -143,5 +143,35 @@ describe('two zones at one address', function () {
     assert.equal(refused.code, 0, refused.err);
     // Only the peer can stop the pod that it left running.
     await peers.start('bob');
+  });
+
+  it('come back from their backups as one zone, which owns what it had mirrored', async () => {
+    const folder = join(home.path, 'backups');
+    mkdirSync(folder);
+    writeFileSync(join(home.path, 'passphrase'), 'a passphrase for tests');
+    const passphrase = `--passphrase-file=${join(home.path, 'passphrase')}`;
+    await eventually(
+      () => skein(['backup', 'schedule', folder, '--volumes', passphrase]),
+      ({ err }) => err.includes('Zone office shares a namespace'),
+    );
+    for (const name of ['ada', 'bob']) {
+      await eventually(
+        () => peers.skein(name, ['backup', 'schedule']),
+        ({ out }) => /^Last: /m.test(out),
+      );
+      await peers.stop(name);
+    }
+    await peers.start('eve', [
+      `--restore=${folder}`,
+      '--all-zones',
+      '--zone=office',
+      '--yes',
+      passphrase,
+    ]);
+    for (const words of ['scale deploy/hello --replicas=2', 'rollout status deploy/hello']) {
+      const { code, err } = await peers.skein('eve', [...words.split(' '), '-n', 'shop']);
+      assert.equal(code, 0, err);
+    }
+    assert.doesNotMatch((await peers.skein('eve', ['zones'])).out, /paris/);
   });
 });
