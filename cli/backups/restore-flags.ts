@@ -51,7 +51,8 @@ export async function openLostCluster(
   { args, terminal }: Prompting,
   location: string,
 ): Promise<LostCluster> {
-  const [zone, isAllZones] = [args.text('zone'), args.isSet('all-zones') === true];
+  const zone = args.text('zone');
+  const isAllZones = args.isSet('all-zones') === true;
   const folder = await openFolder(terminal, location);
   const found = await findBackup(folder, { untilMs: untilMsOf(args), zone, isAnyZone: isAllZones });
   const backup = await unlockBackup(found, await neededPassphrase(args, terminal));
