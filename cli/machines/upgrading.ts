@@ -15,7 +15,7 @@ import { digestOf, type Release } from './releases.ts';
 import { CURRENT_ROLLOUT } from '../client/api/machine-resources.ts';
 import type { OperationContext, Session } from '../client/session.ts';
 import { rolloutText, upgradeText } from './upgrade-text.ts';
-import { waitFor } from '../client/waiting.ts';
+import { throughOutage, waitFor } from '../client/waiting.ts';
 
 const CHUNK_BYTES = 2 << 20;
 /** From this format level on, peers upgrade themselves. */
@@ -86,7 +86,7 @@ function followRollout({ client, terminal }: OperationContext, id: string): Prom
   });
 }
 
-/** Resolves with the id of the upgrade. */
+/** Safe to repeat. Resolves with the id of the upgrade. */
 async function startRollout(
   { client, terminal }: OperationContext,
   releases: readonly Release[],
@@ -114,7 +114,8 @@ async function upgradeByRollouts(
   for (const { zone, client } of zones) {
     const previous = started.at(-1);
     const after = previous && { zone: previous.zone, id: previous.id };
-    started.push({ zone, client, id: await startRollout({ client, terminal }, releases, after) });
+    const start = (): Promise<string> => startRollout({ client, terminal }, releases, after);
+    started.push({ zone, client, id: await throughOutage(client, terminal.interrupted, start) });
   }
   terminal.err(
     'The upgrade continues even if you end this command. `skein upgrade` shows its progress.\n',
@@ -175,11 +176,16 @@ export async function applyUpgrade(
   const byRollout: ZoneClient[] = [];
   const overSsh: ZoneClient[] = [];
   for (const { zone, client } of zones) {
-    await assertAdministrator(client, `upgrade ${zones.length > 1 ? `zone ${zone}` : 'machines'}`);
+    // The upgrade of an earlier run may be restarting the peer.
+    const hasRollouts = await throughOutage(client, terminal.interrupted, async () => {
+      await assertAdministrator(
+        client,
+        `upgrade ${zones.length > 1 ? `zone ${zone}` : 'machines'}`,
+      );
+      return sshPattern === undefined && (await upgradesItself(client));
+    });
     await warnOfTunnels(client, terminal);
-    if (sshPattern === undefined && (await upgradesItself(client)))
-      byRollout.push({ zone, client });
-    else overSsh.push({ zone, client });
+    (hasRollouts ? byRollout : overSsh).push({ zone, client });
   }
   for (const { zone, client } of overSsh) {
     if (zones.length > 1) terminal.err(`Zone ${zone}\n`);

@@ -187,28 +187,30 @@ async function startRollout(deps: MaintenanceDependencies, request: ExtraRequest
   const spec = parseSpec(rolloutSpec, request);
   if (!spec.ok) return spec;
   const before = planRecord.read(store.view);
-  const earlier = before && rolloutOf(deps, before);
-  if (before !== undefined && earlier?.status.state === 'running') {
+  const running = before && rolloutOf(deps, before).status.state === 'running' ? before : undefined;
+  if (running !== undefined) {
     const digestsOf = ({ releases }: typeof spec.value): string =>
       releases
         .map(({ digest }) => digest)
         .toSorted()
         .join();
-    if (digestsOf(before) === digestsOf(spec.value)) return reply(earlier);
-    return conflict(
-      `the upgrade to ${before.version} is still running: wait for it, or run \`skein upgrade cancel\``,
-    );
+    if (digestsOf(running) !== digestsOf(spec.value))
+      return conflict(
+        `the upgrade to ${running.version} is still running: wait for it, or run \`skein upgrade cancel\``,
+      );
+    if (mesh.member(running.holder)?.status === 'alive') return reply(rolloutOf(deps, running));
   }
   for (const { blob } of spec.value.releases)
     if ((await blobs.size(blob)) === undefined)
       return refuse('invalid', `this peer does not have ${blob}: upload it first`);
-  const plan = {
+  // A running upgrade whose holder is unreachable goes on with this peer's copy.
+  const begun = running ?? {
     ...spec.value,
     id: randomHex(random, 8),
     by: request.user.name,
     startedAtMs: clock.wallMs(),
-    holder: mesh.self,
   };
+  const plan = { ...begun, releases: spec.value.releases, holder: mesh.self };
   const written = await writeRecords(store, [planRecord.put(plan)], request.behalf, 'the upgrade');
   return written.ok ? reply(rolloutOf(deps, plan)) : written;
 }

@@ -1,6 +1,11 @@
 // The duty that gives peers their turns in a rolling upgrade, and the rules for who may write the records of maintenance.
 
-import { noWritesAfter, type Store, type StoreView } from '../../../consensus/index.ts';
+import {
+  noWritesAfter,
+  watchPrefix,
+  type Store,
+  type StoreView,
+} from '../../../consensus/index.ts';
 import type { FederationLinks, Mesh } from '../../../mesh/index.ts';
 import type { LoopDefinition } from '../../../runtime/index.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
@@ -28,7 +33,7 @@ import {
   type RolloutProgress,
 } from '../../objects/upgrade/maintenance.ts';
 import { lockCompare, loopWork, type DutyDefinition, type DutyLock } from '../duties/duty.ts';
-import { storedPeers } from '../pki/records.ts';
+import { peersPrefix, storedPeers } from '../pki/records.ts';
 import { nextProgress, TURN_TIMEOUT_MS, type MaintainedPeer } from './rollout-steps.ts';
 
 const DUTY = 'upgrade-rollout';
@@ -86,6 +91,7 @@ export function awaitedWork(records: StoreView): string | undefined {
 const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition => ({
   watch: ({ debounce }) => [
     planRecord.watch(sources.store, () => debounce(SETTLE_MS)),
+    watchPrefix(sources.store, peersPrefix, () => debounce(SETTLE_MS)),
     sources.mesh.onMember((event) => {
       const matters =
         event.type === 'status' ||
@@ -101,7 +107,12 @@ const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition =>
     // A new report of another zone causes no event.
     if (awaitedZone(sources, plan) !== undefined) return RETRY_MS;
     const before = progressOf(sources, plan);
-    const wanted = nextProgress(before, maintainedPeers(sources, plan), clock.wallMs());
+    const wanted = nextProgress(
+      before,
+      maintainedPeers(sources, plan),
+      clock.wallMs(),
+      plan.holder,
+    );
     const isNewBatch = wanted.batch.some((peer) => !before.batch.includes(peer));
     const mustWait = isNewBatch && awaitedWork(store.view) !== undefined;
     if (mustWait && before.batch.length === 0) return RETRY_MS;

@@ -46,11 +46,12 @@ export const isFinished = ({ report }: MaintainedPeer): boolean =>
 export const waitingPeers = (peers: readonly MaintainedPeer[]): readonly MaintainedPeer[] =>
   inTurn(peers.filter(({ isAlive, report }) => isAlive && report?.state === 'waiting'));
 
-/** The same value if nothing is to change. `peers` are the present members. */
+/** The same value if nothing is to change. `peers` are the present members, and `holder` has received the upload. */
 export function nextProgress(
   progress: RolloutProgress,
   peers: readonly MaintainedPeer[],
   nowMs: number,
+  holder: string,
 ): RolloutProgress {
   if (progress.stopped !== undefined) return progress;
   const failed = peers.find(({ report }) => report?.state === 'failed');
@@ -63,6 +64,13 @@ export function nextProgress(
     const why = busy.isAlive
       ? (busy.report?.why ?? 'it has not finished its upgrade')
       : 'it has not come back';
+    const cannotFetch =
+      busy.isAlive && busy.report?.state === 'waiting' && busy.report.why !== undefined;
+    if (cannotFetch && !peers.some(({ id }) => id === holder))
+      return {
+        ...progress,
+        stopped: `${busy.name}: ${why}, and the peer that received it has left the zone`,
+      };
     const isLate = nowMs - progress.sinceMs >= TURN_TIMEOUT_MS;
     return isLate
       ? { ...progress, stopped: `${busy.name}: ${why}, after ${TURN_TIMEOUT_MS / 60_000} minutes` }

@@ -13,13 +13,20 @@ import {
 } from '../../../../actors/objects/upgrade/maintenance.ts';
 import { maintenanceRules } from '../../../../actors/zone/upgrade/rollout-duty.ts';
 import {
-  nextProgress,
+  nextProgress as nextWithHolder,
   quorumObstacle,
   TURN_TIMEOUT_MS,
   type MaintainedPeer,
 } from '../../../../actors/zone/upgrade/rollout-steps.ts';
 
 const START: RolloutProgress = { id: '1', batch: [], sinceMs: 0, width: 0 };
+
+const nextProgress = (
+  progress: RolloutProgress,
+  peers: readonly MaintainedPeer[],
+  nowMs: number,
+  holder = 'p00',
+): RolloutProgress => nextWithHolder(progress, peers, nowMs, holder);
 
 /** p00 leads, and p01 and p02 vote. */
 const zoneOf = (size: number): readonly MaintainedPeer[] =>
@@ -96,6 +103,14 @@ describe('a rolling upgrade', () => {
         .stopped ?? '',
       /p01: it has not come back/,
     );
+  });
+
+  it('stops at once if a peer cannot fetch the release, and its holder has left', () => {
+    const first = nextProgress(START, zoneOf(3), 0);
+    const stuck = changed(zoneOf(3), ['p01'], reporting('waiting', 'it cannot fetch the release'));
+    assert.equal(nextProgress(first, stuck, 0), first);
+    assert.equal(nextProgress(first, zoneOf(3), 0, 'gone'), first);
+    assert.match(nextProgress(first, stuck, 0, 'gone').stopped ?? '', /^p01: .* has left the zone/);
   });
 
   it('takes no voter that the quorum needs, and passes over other peers that are off', () => {

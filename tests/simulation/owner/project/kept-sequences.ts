@@ -39,5 +39,7 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
     '7275 project single: add aws 2; protect machine; wait 1; erase',
   'a cancelled move lets the database stop before its replacement starts':
     '1 project: backup; replace interrupt=5; again',
+  'an upgrade whose release has left with a machine blocks no removal':
+    '8119 project agent: add aws 2 kill=2; again; wait 20; remove db kill=4; upgrade kill=3; wait 20; remove second',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
 };
