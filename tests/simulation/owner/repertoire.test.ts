@@ -27,7 +27,6 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     'compose history',
     'compose config',
     'credential list',
-    'volumes',
     'volumes trash',
     'machines cloud-init',
     'upgrade',
