@@ -93,7 +93,10 @@ async function fetchBlob(
         (one.peer === plan.holder || reportOf(one, plan)?.blob === digest),
     )
     .map(({ peer }) => peer);
-  let error = new SkeinError('unavailable', 'no live peer has it');
+  let error = new SkeinError(
+    'unavailable',
+    'no live peer has it (a second `skein upgrade apply` uploads it again)',
+  );
   for (const peer of rankPeers(mesh.self, holders).slice(0, SOURCES_LIMIT)) {
     try {
       return ok(await download(deps, peer, digest));

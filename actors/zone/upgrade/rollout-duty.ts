@@ -91,6 +91,7 @@ export function awaitedWork(records: StoreView): string | undefined {
 const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition => ({
   watch: ({ debounce }) => [
     planRecord.watch(sources.store, () => debounce(SETTLE_MS)),
+    maintenanceRecords.watch(sources.store, () => debounce(SETTLE_MS)),
     watchPrefix(sources.store, peersPrefix, () => debounce(SETTLE_MS)),
     sources.mesh.onMember((event) => {
       const matters =
@@ -107,12 +108,11 @@ const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition =>
     // A new report of another zone causes no event.
     if (awaitedZone(sources, plan) !== undefined) return RETRY_MS;
     const before = progressOf(sources, plan);
-    const wanted = nextProgress(
-      before,
-      maintainedPeers(sources, plan),
-      clock.wallMs(),
-      plan.holder,
-    );
+    const wanted = nextProgress(before, maintainedPeers(sources, plan), {
+      nowMs: clock.wallMs(),
+      holder: plan.holder,
+      isOtherWorkWaiting: openMaintenances(store.view).length > 0,
+    });
     const isNewBatch = wanted.batch.some((peer) => !before.batch.includes(peer));
     const mustWait = isNewBatch && awaitedWork(store.view) !== undefined;
     if (mustWait && before.batch.length === 0) return RETRY_MS;

@@ -46,13 +46,33 @@ export const isFinished = ({ report }: MaintainedPeer): boolean =>
 export const waitingPeers = (peers: readonly MaintainedPeer[]): readonly MaintainedPeer[] =>
   inTurn(peers.filter(({ isAlive, report }) => isAlive && report?.state === 'waiting'));
 
-/** The same value if nothing is to change. `peers` are the present members, and `holder` has received the upload. */
+export interface RolloutSituation {
+  readonly nowMs: number;
+  /** The peer that has received the upload. */
+  readonly holder: string;
+  /** A maintenance waits for the present turn to end. */
+  readonly isOtherWorkWaiting: boolean;
+}
+
+/** Why a peer that cannot fetch the release must not wait for it any longer. */
+function reasonToGiveUp(
+  peers: readonly MaintainedPeer[],
+  { holder, isOtherWorkWaiting }: RolloutSituation,
+): string | undefined {
+  const member = peers.find(({ id }) => id === holder);
+  if (member === undefined) return 'the peer that received it has left the zone';
+  return !member.isAlive && isOtherWorkWaiting
+    ? `other work cannot wait for ${member.name}, which received it`
+    : undefined;
+}
+
+/** The same value if nothing is to change. `peers` are the present members. */
 export function nextProgress(
   progress: RolloutProgress,
   peers: readonly MaintainedPeer[],
-  nowMs: number,
-  holder: string,
+  situation: RolloutSituation,
 ): RolloutProgress {
+  const { nowMs } = situation;
   if (progress.stopped !== undefined) return progress;
   const failed = peers.find(({ report }) => report?.state === 'failed');
   if (failed !== undefined)
@@ -66,11 +86,9 @@ export function nextProgress(
       : 'it has not come back';
     const cannotFetch =
       busy.isAlive && busy.report?.state === 'waiting' && busy.report.why !== undefined;
-    if (cannotFetch && !peers.some(({ id }) => id === holder))
-      return {
-        ...progress,
-        stopped: `${busy.name}: ${why}, and the peer that received it has left the zone`,
-      };
+    const reason = cannotFetch ? reasonToGiveUp(peers, situation) : undefined;
+    if (reason !== undefined)
+      return { ...progress, stopped: `${busy.name}: ${why}, and ${reason}` };
     const isLate = nowMs - progress.sinceMs >= TURN_TIMEOUT_MS;
     return isLate
       ? { ...progress, stopped: `${busy.name}: ${why}, after ${TURN_TIMEOUT_MS / 60_000} minutes` }

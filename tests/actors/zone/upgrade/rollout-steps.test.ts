@@ -13,7 +13,7 @@ import {
 } from '../../../../actors/objects/upgrade/maintenance.ts';
 import { maintenanceRules } from '../../../../actors/zone/upgrade/rollout-duty.ts';
 import {
-  nextProgress as nextWithHolder,
+  nextProgress as nextInSituation,
   quorumObstacle,
   TURN_TIMEOUT_MS,
   type MaintainedPeer,
@@ -25,8 +25,8 @@ const nextProgress = (
   progress: RolloutProgress,
   peers: readonly MaintainedPeer[],
   nowMs: number,
-  holder = 'p00',
-): RolloutProgress => nextWithHolder(progress, peers, nowMs, holder);
+  { holder = 'p00', isOtherWorkWaiting = false } = {},
+): RolloutProgress => nextInSituation(progress, peers, { nowMs, holder, isOtherWorkWaiting });
 
 /** p00 leads, and p01 and p02 vote. */
 const zoneOf = (size: number): readonly MaintainedPeer[] =>
@@ -109,8 +109,21 @@ describe('a rolling upgrade', () => {
     const first = nextProgress(START, zoneOf(3), 0);
     const stuck = changed(zoneOf(3), ['p01'], reporting('waiting', 'it cannot fetch the release'));
     assert.equal(nextProgress(first, stuck, 0), first);
-    assert.equal(nextProgress(first, zoneOf(3), 0, 'gone'), first);
-    assert.match(nextProgress(first, stuck, 0, 'gone').stopped ?? '', /^p01: .* has left the zone/);
+    assert.equal(nextProgress(first, zoneOf(3), 0, { holder: 'gone' }), first);
+    assert.match(
+      nextProgress(first, stuck, 0, { holder: 'gone' }).stopped ?? '',
+      /^p01: .* has left the zone/,
+    );
+  });
+
+  it('waits for a holder that is off only while no other work waits', () => {
+    const first = nextProgress(START, zoneOf(3), 0);
+    const stuck = changed(zoneOf(3), ['p01'], reporting('waiting', 'it cannot fetch the release'));
+    const off = changed(stuck, ['p00'], { isAlive: false });
+    const waiting = { isOtherWorkWaiting: true };
+    assert.equal(nextProgress(first, off, 0), first);
+    assert.equal(nextProgress(first, stuck, 0, waiting), first);
+    assert.match(nextProgress(first, off, 0, waiting).stopped ?? '', /cannot wait for p00/);
   });
 
   it('takes no voter that the quorum needs, and passes over other peers that are off', () => {

@@ -41,5 +41,7 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
     '1 project: backup; replace interrupt=5; again',
   'an upgrade whose release has left with a machine blocks no removal':
     '8119 project agent: add aws 2 kill=2; again; wait 20; remove db kill=4; upgrade kill=3; wait 20; remove second',
+  'an upgrade whose release is on a machine that is off blocks no drain':
+    '1 project: add aws 4; wait 40; upgrade kill=3; wait 0.1; off first 1500; wait 40; drain last',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
 };
