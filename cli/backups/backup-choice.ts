@@ -20,6 +20,8 @@ export interface ClaimCopy {
   readonly needsDump: boolean;
   /** A later, finished backup of the same zone that has no good copy. */
   readonly lackedBy: string | undefined;
+  /** The time of the copy, if an earlier backup of the same name has left it. */
+  readonly leftFromMs: number | undefined;
 }
 
 const scheduleOf = ({ files }: ListedBackup): string | undefined =>
@@ -75,7 +77,10 @@ export function chooseCopies({
   const files = new Set(backups.flatMap((backup) => [...backup.files].filter(isCopy)));
   return new Map(
     [...files].flatMap((file) => {
-      const candidates = backups.filter((backup) => mayHave(backup, file));
+      const copyTimeOf = (one: ListedBackup): number => one.copyTimesMs?.get(file) ?? one.timeMs;
+      const candidates = backups
+        .filter((backup) => mayHave(backup, file))
+        .toSorted((a, b) => copyTimeOf(a) - copyTimeOf(b));
       const found =
         candidates.findLast((one) => hasGoodCopy(one, file)) ??
         candidates.findLast((one) => one.files.has(file));
@@ -88,6 +93,7 @@ export function chooseCopies({
         isTorn: !hasGoodCopy(found, file),
         needsDump: found.files.has(DUMP_PREFIX + file),
         lackedBy: later?.name,
+        leftFromMs: copyTimeOf(found) < found.timeMs ? copyTimeOf(found) : undefined,
       };
       return [[file, copy] as const];
     }),

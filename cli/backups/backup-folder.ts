@@ -4,6 +4,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import {
   clusterOf,
+  isCopy,
   openBackupDestination,
   readBackupLabel,
   timeOf,
@@ -43,6 +44,8 @@ export interface ListedBackup {
   readonly timeMs: number;
   /** The names in its folder of volumes. */
   readonly files: ReadonlySet<string>;
+  /** The times of the claims' copies, by file. A manual backup keeps an earlier copy of a claim that it has not saved. */
+  readonly copyTimesMs?: ReadonlyMap<string, number>;
 }
 
 export const isBucket = (location: string): boolean => location.startsWith('s3://');
@@ -122,17 +125,35 @@ export async function openFolder(
   };
 }
 
+async function readCopyTimes(
+  folder: BackupFolder,
+  name: string,
+  files: readonly string[],
+): Promise<ReadonlyMap<string, number>> {
+  const times = new Map<string, number>();
+  for (const file of files.filter(isCopy)) {
+    // A damaged copy is refused when it is restored, and must not keep other claims from being restored.
+    const label = await readBackupLabel(folder.file(`${volumeFolder(name)}/${file}`)).catch(
+      () => undefined,
+    );
+    if (label !== undefined) times.set(file, Date.parse(label.createdAt));
+  }
+  return times;
+}
+
 /** The names of scheduled backups give their cluster and time. Throws for another file that is no backup. */
 export async function describeBackup(folder: BackupFolder, name: string): Promise<ListedBackup> {
   const label =
     isScheduledName(name) && name !== folder.named
       ? undefined
       : await readBackupLabel(folder.file(name));
+  const files = await folder.list(volumeFolder(name));
   return {
     name,
     cluster: label?.cluster ?? clusterOf(name),
     timeMs: isScheduledName(name) ? timeOf(name) : Date.parse(label!.createdAt),
-    files: new Set(await folder.list(volumeFolder(name))),
+    files: new Set(files),
+    ...(!isScheduledName(name) && { copyTimesMs: await readCopyTimes(folder, name, files) }),
   };
 }
 

@@ -30,9 +30,16 @@ function holders(search: Partial<CopySearch>): Record<string, string> {
     ...search,
   });
   return Object.fromEntries(
-    [...copies].map(([file, { backup: name, isTorn, lackedBy }]) => [
+    [...copies].map(([file, { backup: name, isTorn, lackedBy, leftFromMs }]) => [
       file,
-      [name, isTorn && 'torn', lackedBy && `not ${lackedBy}`].filter(Boolean).join(', '),
+      [
+        name,
+        isTorn && 'torn',
+        lackedBy && `not ${lackedBy}`,
+        leftFromMs !== undefined && `left from hour ${leftFromMs / HOUR_MS}`,
+      ]
+        .filter(Boolean)
+        .join(', '),
     ]),
   );
 }
@@ -58,6 +65,24 @@ describe('the data of a claim', () => {
       'shop.files': 'paris-2, torn',
     });
     assert.deepEqual(holders({ isNamed: true, spread: [] }), { 'shop.files': 'paris-2, torn' });
+  });
+
+  it('is not an earlier copy that a later manual backup has kept', () => {
+    const manual = {
+      ...backup('paris', 3, ''),
+      files: new Set(['shop.db', 'local.db']),
+      copyTimesMs: new Map([
+        ['shop.db', 0],
+        ['local.db', 3 * HOUR_MS],
+      ]),
+    };
+    const found = holders({ backups: [BACKUPS[0]!, manual], chosen: manual });
+    assert.equal(found['shop.db'], 'paris-1, not paris-3');
+    assert.equal(found['local.db'], 'paris-3');
+    assert.equal(
+      holders({ backups: [manual], chosen: manual })['shop.db'],
+      'paris-3, left from hour 0',
+    );
   });
 
   it('is not missed by a backup that is still being written', () => {

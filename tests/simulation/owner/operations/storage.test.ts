@@ -171,6 +171,20 @@ describe("a database's volume on simulated machines", () => {
       assert.equal(await skein('get pvc -o name'), 'persistentvolumeclaim/data\n');
     }));
 
+  it('comes from its newest copy, although a later backup has kept an earlier one', () =>
+    runOnSite({ aws: 1 }, async ({ skein, write, world }) => {
+      await skein('deploy');
+      write('passphrase', 'a passphrase of some length');
+      for (const words of ['one.backup --volumes', 'two.backup --volumes', 'one.backup']) {
+        await world.sleep(2);
+        await skein(`backup ${words} ${PASSPHRASE}`);
+      }
+      const restore = (backup: string): Promise<string> =>
+        skein(`restore ${backup} pvc/data --replace --dry-run ${PASSPHRASE}`);
+      assert.match(await restore('.'), /so its data comes from two.backup/);
+      assert.match(await restore('one.backup'), /did not save claim shop.data, and has kept/);
+    }));
+
   it("is restored once a helper pod has ended, which is not taken for the user's", () =>
     runOnSite({ aws: 1 }, async ({ skein, write, database }) => {
       await skein('deploy');
