@@ -26,11 +26,13 @@ export const needsBucketServer = (context: Mocha.Context): void =>
 
 export async function startBucket(site: Site): Promise<void> {
   const directory = join(site.laptopHome, 'bucket');
-  const flags = `-dir=${directory} -ip=${LAPTOP} -s3 -master.telemetry=false -master.volumeSizeLimitMB=1024 -volume.max=50`;
+  const flags = `-dir=/tmp -ip=${LAPTOP} -s3 -master.telemetry=false -master.volumeSizeLimitMB=1024 -volume.max=50`;
+  // Its sockets have fixed names in /tmp, so servers of two sites would use each other's. The program may be there too.
+  const inOwnTmp = `mount --bind ${directory} /tmp; exec /proc/self/fd/3 server ${flags}`;
   await site.startService(
     serve(
       site.laptopNetwork,
-      `mkdir ${directory}; ${KEYS} exec weed server ${flags}`,
+      `mkdir ${directory}; ${KEYS} exec unshare --mount sh -ec '${inOwnTmp}' 3<"$(command -v weed)"`,
       'S3 API Server',
       `${directory}.log`,
     ),
