@@ -20,14 +20,15 @@ export interface ClaimCopy {
   readonly needsDump: boolean;
   /** A later, finished backup of the same zone that has no good copy. */
   readonly lackedBy: string | undefined;
-  /** The time of the copy, if an earlier backup of the same name has left it. */
-  readonly leftFromMs: number | undefined;
+  readonly timeMs: number;
+  /** An earlier backup of the same name has left it. */
+  readonly isLeftOver: boolean;
 }
 
 const scheduleOf = ({ files }: ListedBackup): string | undefined =>
   [...files].find((file) => file.startsWith(SCHEDULE_PREFIX));
 
-const isFinished = (backup: ListedBackup): boolean =>
+export const isFinished = (backup: ListedBackup): boolean =>
   scheduleOf(backup) === undefined || backup.files.has(DONE_MARKER);
 
 export const hasGoodCopy = ({ files }: ListedBackup, file: string): boolean =>
@@ -93,7 +94,8 @@ export function chooseCopies({
         isTorn: !hasGoodCopy(found, file),
         needsDump: found.files.has(DUMP_PREFIX + file),
         lackedBy: later?.name,
-        leftFromMs: copyTimeOf(found) < found.timeMs ? copyTimeOf(found) : undefined,
+        timeMs: copyTimeOf(found),
+        isLeftOver: copyTimeOf(found) < found.timeMs,
       };
       return [[file, copy] as const];
     }),

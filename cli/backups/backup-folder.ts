@@ -15,11 +15,15 @@ import {
 } from '../../actors/index.ts';
 import { mapConcurrently, SkeinError } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
+import type { OperationContext } from '../client/session.ts';
 import { refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 
 const SCHEDULED_NAME = /-\d{8}T\d{6}Z\.backup$/;
 const LISTINGS_LIMIT = 8;
+const KEY_CHECK_TIMEOUT_MS = 10_000;
+/** The HTTP statuses for wrong keys, a wrong region and a missing bucket. */
+const REJECTIONS = [301, 400, 401, 403, 404];
 const ACCESS_VARIABLES = [
   'AWS_ACCESS_KEY_ID',
   'AWS_SECRET_ACCESS_KEY',
@@ -63,6 +67,28 @@ export function accessFromEnvironment({ environment }: Terminal): BucketAccess |
     return undefined;
   const bundle = environment['AWS_CA_BUNDLE'];
   return bundle ? { ...access, 'ca.crt': readFileSync(bundle, 'utf8') } : access;
+}
+
+/** Refuses keys that the bucket rejects. It may be out of this computer's reach, which is no reason to refuse. */
+export async function assertAccepted(
+  { client, terminal }: OperationContext,
+  location: string,
+  access: BucketAccess,
+): Promise<void> {
+  const late = new AbortController();
+  const timer = client.clock.setTimer(KEY_CHECK_TIMEOUT_MS, () => late.abort());
+  const signal = AbortSignal.any([terminal.interrupted, late.signal]);
+  try {
+    await openBackupDestination(location, access, signal, terminal.environment).list();
+  } catch (error) {
+    terminal.interrupted.throwIfAborted();
+    if (error instanceof SkeinError && REJECTIONS.includes(Number(error.details['status'])))
+      throw refused(
+        `${error.message}\nThe schedule was not changed. Correct the AWS_… variables and the name of the bucket. For keys that work only on the machines, use --secret.`,
+      );
+  } finally {
+    timer.cancel();
+  }
 }
 
 /** The keys with which the cluster's schedule writes to this bucket. */

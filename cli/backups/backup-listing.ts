@@ -1,6 +1,7 @@
 // The table of `skein restore --list`. Pure.
 
 import { DUMP_PREFIX, isCopy, TORN_PREFIX } from '../../actors/index.ts';
+import { isFinished } from './backup-choice.ts';
 import type { ListedBackup } from './backup-folder.ts';
 import { timeText } from './opened-backup.ts';
 
@@ -20,5 +21,9 @@ function claimsText({ files }: ListedBackup): string {
 
 export const backupRows = (backups: readonly ListedBackup[]): readonly (readonly string[])[] => [
   ['TIME', 'NAME', 'CLAIMS WITH DATA'],
-  ...backups.map((backup) => [timeText(backup.timeMs), backup.name, claimsText(backup)]),
+  ...backups.map((backup) => [
+    timeText(backup.timeMs),
+    backup.name,
+    claimsText(backup) + (isFinished(backup) ? '' : '; unfinished'),
+  ]),
 ];

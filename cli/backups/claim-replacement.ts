@@ -133,7 +133,9 @@ export async function replaceClaim(
   };
   if (isDryRun) return check().then(() => `would get its data as of ${chain.createdAt} (dry run)`);
   const present = await takeOver(context, claim, chain.createdAt);
-  if (present === undefined) terminal.err(await leftoverDataText(context, claim.namespace));
+  const leftover = present === undefined ? await leftoverDataText(context, claim.namespace) : '';
+  if (leftover !== '')
+    terminal.err(`An earlier restore or move has replaced a volume. ${leftover}`);
   const move = await followMove(context, present ?? (await start()));
   terminal.err(oldDataText(move));
   return `has its data as of ${chain.createdAt}${pauseText(move)}`;

@@ -1,9 +1,11 @@
 // Prepares the restore of a lost cluster: shows what would come back, and makes the files that its first peer needs.
 
 import { ALL_ZONES_MARKER, claimFileName, readBackupLabel } from '../../actors/index.ts';
+import type { ClaimCopy } from './backup-choice.ts';
 import { hasImage, imagesIn } from './backup-images.ts';
 import { namespacesOfOtherZones, type LostCluster } from './lost-zones.ts';
-import { restoreArgumentsOf, type Backup } from './opened-backup.ts';
+import { restoreArgumentsOf, timeText, type Backup } from './opened-backup.ts';
+import { passedOverText } from './usable-backup.ts';
 
 export const STATE_FILE = 'state.backup';
 /** Among the stand-ins for a backup's claims: the command that has made them fills the claims. */
@@ -19,13 +21,18 @@ function contentsText(backup: LostCluster): string {
     .flatMap((zone) => zone.manifest.claims)
     .filter((claim) => federation.spread.some((namespace) => claim.startsWith(`${namespace}/`)));
   const claims = [...new Set([...manifest.claims, ...ofOtherZones])];
-  const saved = claims.filter((claim) =>
-    backup.copies.has(claimFileName(...(claim.split('/') as [string, string]))),
-  );
+  const copyOf = (claim: string): ClaimCopy | undefined =>
+    backup.copies.get(claimFileName(...(claim.split('/') as [string, string])));
+  const saved = claims.filter((claim) => copyOf(claim) !== undefined);
+  const withAge = (claim: string): string => {
+    const { backup: holder, timeMs, isLeftOver, isTorn } = copyOf(claim)!;
+    const isOwn = holder === backup.chosen.name && !isLeftOver;
+    return `${claim}${isOwn ? '' : `, as of ${timeText(timeMs)}`}${isTorn ? ' (torn)' : ''}`;
+  };
   return [
     section(
-      `The backup has the data of these claims. If it was on a disk of these machines, their pods wait until \`skein restore ${restoreArgumentsOf(backup)} --volumes\` has filled them`,
-      saved,
+      `The backup has the data of these claims. If it was on a disk of these machines, their pods wait until they are filled. What this command leaves is filled by \`skein restore ${restoreArgumentsOf(backup)} --volumes\``,
+      saved.map(withAge),
     ),
     section(
       `These claims have no file in ${backup.file.path}.volumes. If their data was on a disk of these machines, they start empty`,
@@ -78,7 +85,7 @@ export async function restorationText(backup: LostCluster): Promise<string> {
     lostZones === undefined
       ? zonesText(zone, federation)
       : lostZonesText(backup) + otherNamespacesText(backup);
-  return section(title, machines) + contentsText(backup) + zones;
+  return passedOverText(backup) + section(title, machines) + contentsText(backup) + zones;
 }
 
 /** The encrypted file with the cluster's state. */

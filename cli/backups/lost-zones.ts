@@ -3,9 +3,10 @@
 import { readBackupLabel } from '../../actors/index.ts';
 import { SkeinError } from '../../runtime/index.ts';
 import { relatedClusters, SAME_RUN_MS } from './backup-choice.ts';
-import { unlockBackup, type Backup } from './opened-backup.ts';
+import type { Backup } from './opened-backup.ts';
+import { unlockUsable, type UsableBackup } from './usable-backup.ts';
 
-export interface LostCluster extends Backup {
+export interface LostCluster extends UsableBackup {
   /** Present if the other zones are lost too: the last backup of each that has one. */
   readonly lostZones?: readonly Backup[];
 }
@@ -23,7 +24,12 @@ async function openOtherZones(backup: Backup): Promise<readonly Backup[]> {
     const file = folder.file(last.name);
     if (!federation.otherZones.includes((await readBackupLabel(file)).zone)) continue;
     try {
-      opened.push(await unlockBackup({ ...backup, chosen: last, file }, passphrase));
+      opened.push(
+        await unlockUsable(
+          { folder, backups, untilMs: backup.untilMs, chosen: last, file },
+          passphrase,
+        ),
+      );
     } catch (error) {
       // That zone has got a schedule of its own since.
       if (!(error instanceof SkeinError && error.code === 'unauthorized')) throw error;

@@ -167,7 +167,14 @@ export function goodCopyText(
 
 /** What a user should know before the claim's data is restored. Empty if nothing. */
 export function copyWarnings(backup: Backup, claim: NamedClaim): string {
-  const { isTorn, needsDump, lackedBy, leftFromMs, backup: holder } = copyOf(backup, claim) ?? {};
+  const {
+    isTorn,
+    needsDump,
+    lackedBy,
+    isLeftOver,
+    timeMs,
+    backup: holder,
+  } = copyOf(backup, claim) ?? {};
   const what = `claim ${claim.namespace}/${claim.name}`;
   const warnings = [
     isTorn === true &&
@@ -176,8 +183,8 @@ export function copyWarnings(backup: Backup, claim: NamedClaim): string {
       `The files of ${what} changed while they were read. Do not trust a database among them: load the dump that its hook has written.`,
     lackedBy !== undefined &&
       `${lackedBy} has no good copy of ${what}, so its data comes from ${holder}.`,
-    leftFromMs !== undefined &&
-      `${holder} did not save ${what}, and has kept its copy from ${timeText(leftFromMs)}.`,
+    isLeftOver === true &&
+      `${holder} did not save ${what}, and has kept its copy from ${timeText(timeMs!)}.`,
   ];
   return warnings.flatMap((text) => (text === false ? [] : `Warning: ${text}\n`)).join('');
 }

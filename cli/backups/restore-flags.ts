@@ -16,7 +16,8 @@ import {
   STATE_FILE,
 } from './lost-cluster.ts';
 import { withLostZones, type LostCluster } from './lost-zones.ts';
-import { findBackup, unlockBackup, type Backup } from './opened-backup.ts';
+import { findBackup, type Backup } from './opened-backup.ts';
+import { unlockUsable } from './usable-backup.ts';
 import { neededPassphrase, passphraseFlag } from './passphrase-flags.ts';
 import { atFlag, untilMsOf } from './volume-flags.ts';
 
@@ -55,7 +56,7 @@ export async function openLostCluster(
   const isAllZones = args.isSet('all-zones') === true;
   const folder = await openFolder(terminal, location);
   const found = await findBackup(folder, { untilMs: untilMsOf(args), zone, isAnyZone: isAllZones });
-  const backup = await unlockBackup(found, await neededPassphrase(args, terminal));
+  const backup = await unlockUsable(found, await neededPassphrase(args, terminal));
   return isAllZones
     ? withLostZones(backup, zone === undefined && folder.named === undefined)
     : backup;

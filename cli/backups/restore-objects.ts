@@ -65,7 +65,7 @@ export async function restoreObjects(
       terminal.out(`${name} ${outcome}${isDryRun ? ' (dry run)' : ''}\n`);
     } catch (error) {
       const failure = asFailure(error);
-      if (failure.exitCode === EXIT.unreachable || terminal.interrupted.aborted) throw failure;
+      if (failure.exitCode === EXIT.unreachable || terminal.interrupted.aborted) throw error;
       // A workload would start on an empty volume, once something else creates the claim.
       if (claim !== undefined && !isDryRun && !(await isLive(client, claim)))
         throw new CommandFailure(
@@ -92,7 +92,8 @@ export async function restoreObjects(
       return fillClaim(there, backup, { ...claim, from, companions, volumeName: spec?.volumeName });
     }).catch(async (error: unknown) => {
       // The command ends, because workloads that are restored after a claim would start with missing or partial data.
-      const { message, exitCode } = asFailure(error);
+      const { message: why, exitCode } = asFailure(error);
+      const message = terminal.interrupted.aborted ? 'Interrupted.' : why;
       const state = isNew ? await deleteUnfilled(client, claim) : 'It may hold partial data.';
       if (from !== undefined)
         throw new CommandFailure(exitCode, `${name} did not get its data: ${message}`);

@@ -49,7 +49,7 @@ async function assertComplete({ backup, from, objects }: PlannedCopy): Promise<v
     if (copy.isTorn) throw refused(`the copy of claim ${claim.name} is torn`);
     if (copy.lackedBy !== undefined)
       throw refused(`${copy.lackedBy} has no good copy of claim ${claim.name}`);
-    if (copy.leftFromMs !== undefined)
+    if (copy.isLeftOver)
       throw refused(`${copy.backup} has only an earlier copy of claim ${claim.name}`);
   }
   for (const image of imagesIn(backup, from)) {

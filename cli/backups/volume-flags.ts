@@ -52,7 +52,8 @@ export function untilMsOf(args: Arguments): number | undefined {
   const [, day, time = '23:59', seconds = ':59', zone = 'Z'] =
     /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d)?(?:\.\d+)?(Z|[+-]\d\d:\d\d)?)?$/.exec(text) ?? [];
   const untilMs = day === undefined ? NaN : Date.parse(`${day}T${time}${seconds}.999${zone}`);
-  if (!Number.isNaN(untilMs)) return untilMs;
+  // Date.parse takes 30 February for a day in March.
+  if (!Number.isNaN(untilMs) && new Date(day!).toISOString().startsWith(day!)) return untilMs;
   throw wrongUsage(
     `--at ${JSON.stringify(text)} is not a time such as 2027-01-31 or 2027-01-31T14:00.`,
   );

@@ -8,6 +8,7 @@ import { lockFor } from '../../actors/index.ts';
 import { clientOf } from '../../cli/machines/demo/demo-cluster.ts';
 import { readKubeconfig } from '../../cli/client/kubeconfig/kubeconfig.ts';
 import { as } from '../actors/api/api-fixture.ts';
+import { startBucketServer } from '../actors/zone/backup/bucket-server.ts';
 import { runAs, type ApiServer, type Person, type Ran } from './api-server.ts';
 import { until } from '../until.ts';
 import { endHolder, PASSPHRASE, startBackupServer, type BackupServer } from './backup-server.ts';
@@ -49,6 +50,30 @@ describe('backups from the command line', () => {
       );
     }
     assert.deepEqual(readFileSync(path), earlier);
+  });
+
+  it('are not scheduled with keys that the bucket rejects', async () => {
+    const bucket = await startBucketServer('the secret');
+    const environment = {
+      SKEIN_KUBECONFIG: join(api.directory, 'kubeconfig'),
+      AWS_ACCESS_KEY_ID: 'owner',
+      AWS_SECRET_ACCESS_KEY: 'a typo',
+      AWS_ENDPOINT_URL: bucket.endpoint,
+    };
+    const { code, out, err } = await runAs({ directory: api.directory, environment }, [
+      'backup',
+      'schedule',
+      's3://backups',
+      '--keys-from-env',
+    ]).finally(bucket.close);
+    assert.deepEqual([code, out], [1, '']);
+    assert.match(err, /403 The signature does not match\nThe schedule was not changed/);
+  });
+
+  it('are not chosen by a day that does not exist', async () => {
+    const { code, err } = await api.skein(['restore', '.', '-n', 'shop', '--at', '2027-02-30']);
+    assert.equal(code, 2);
+    assert.match(err, /--at "2027-02-30" is not a time/);
   });
 
   it('come from a peer that holds the keys, if the one that was asked does not', async () => {

@@ -92,6 +92,8 @@ describe('the scheduled backups of a namespace', function () {
 
   it('store only what has changed, and are listed', async () => {
     await succeed('backup', 'schedule', folder, '--volumes', passphrase);
+    // It waits for the first backup.
+    await succeed('backup', 'verify', passphrase);
     await untilBackup();
     // Backups are named after their second. The same schedule, written again, starts the next one.
     await inShop('echo second > /data/rows; sleep 1');

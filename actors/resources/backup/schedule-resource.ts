@@ -29,14 +29,14 @@ function scheduleObject(
   view: Store['view'],
 ) {
   const { setAtMs, ...spec } = schedule;
-  const {
-    madeAtMs,
-    failedAtMs,
-    making: _making,
-    gaps = [],
-    ...told
-  } = backupReportRecord.read(view) ?? {};
-  const times = { madeAt: timeText(madeAtMs), failedAt: timeText(failedAtMs) };
+  const { madeAtMs, failedAtMs, making, gaps = [], ...told } = backupReportRecord.read(view) ?? {};
+  const runningSinceMs =
+    making !== undefined && making.atMs > (failedAtMs ?? 0) ? making.atMs : undefined;
+  const times = {
+    madeAt: timeText(madeAtMs),
+    failedAt: timeText(failedAtMs),
+    ...(runningSinceMs !== undefined && { runningSince: timeText(runningSinceMs) }),
+  };
   const metadata = { name: NAME, creationTimestamp: timeText(setAtMs) };
   const shown = gaps.filter(lacksData).map((gap) => ({ ...gap, message: gapText(gap) }));
   const faults = gaps.filter(isFault).map(({ claim }) => claim);
@@ -108,7 +108,7 @@ export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraRe
       'The schedule of backups; at most one object, named `zone`. `to` is a directory or ' +
       "`s3://BUCKET/PREFIX`, and `secret` names the bucket's credentials. `atSeconds` counts from " +
       'midnight, UTC. `keep` is the number of backups to retain. The status has the last backup, ' +
-      'the claims of which it has no consistent copy (`gaps`), the pauses of pods (`notes`), and the last failure.',
+      'the start of one that is being written (`runningSince`), the claims of which it has no consistent copy (`gaps`), the pauses of pods (`notes`), and the last failure.',
     spec: backupSchedule,
     verbs: ['get', 'list', 'create', 'delete'],
     handler: async (request) => {

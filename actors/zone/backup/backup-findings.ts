@@ -55,7 +55,7 @@ function verificationFindings(view: Objects, nowMs: number): readonly BackupFind
       return {
         isFault: true,
         sentence: `the last verification of the backup of ${name} failed: ${last.failure}`,
-        remedy: `fix the cause, and run ${command} again; to drop the result, skein annotate namespace ${name} ${VERIFICATION}-`,
+        remedy: `fix the cause, and repeat your ${command}; to drop the result, skein annotate namespace ${name} ${VERIFICATION}-`,
       };
     const ageMs = nowMs - Date.parse(last.at);
     const isLate = last.everySeconds !== undefined && ageMs > last.everySeconds * 1_000 + GRACE_MS;

@@ -3,7 +3,7 @@
 import type { Command, Invocation } from '../../shell/command.ts';
 import { EXIT, isNotFound, wrongUsage } from '../../shell/failure.ts';
 import { givenPassphrase, passphraseFlag, printPassphrase } from '../passphrase-flags.ts';
-import { accessFromEnvironment, isBucket } from '../backup-folder.ts';
+import { accessFromEnvironment, assertAccepted, isBucket } from '../backup-folder.ts';
 import { freezingOf, volumeFlags } from '../volume-flags.ts';
 import { lockFor, newPassphrase, type BackupScheduleObject } from '../../../actors/index.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
@@ -38,7 +38,7 @@ function settingsText({ spec }: BackupScheduleObject): string {
 }
 
 function scheduleText(found: BackupScheduleObject): string {
-  const { madeAt, name, failedAt, why, by, gaps = [], notes = [] } = found.status;
+  const { madeAt, runningSince, name, failedAt, why, by, gaps = [], notes = [] } = found.status;
   return [
     settingsText(found),
     madeAt === undefined
@@ -47,6 +47,7 @@ function scheduleText(found: BackupScheduleObject): string {
     ...notes.map((note) => `${note}\n`),
     ...gaps.map(({ message }) => `Incomplete: it ${message}.\n`),
     failedAt === undefined ? '' : `Failed at ${failedAt} on ${by}: ${why}\n`,
+    runningSince === undefined ? '' : `A backup is being written, since ${runningSince}.\n`,
   ].join('');
 }
 
@@ -103,6 +104,7 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
   };
   const context = { ...(await session()), terminal };
   const { client } = context;
+  if (access !== undefined) await assertAccepted(context, to, access);
   if (given === undefined) await printPassphrase(terminal, passphrase);
   if (access !== undefined) await storeBucketAccess(client, access);
   const replaced = await scheduleBackups(context, spec, args.text('max-pause') !== undefined);
@@ -163,7 +165,7 @@ export const backupScheduleCommand: Command = {
   },
   asksPeer: true,
   examples: [
-    'skein backup schedule s3://backups/skein --volumes --keys-from-env > passphrase',
+    'skein backup schedule s3://backups/skein --volumes --keys-from-env >> passphrase',
     'skein backup schedule s3://backups/skein --secret kube-system/bucket --every 6h',
     'skein backup schedule /mnt/backups --volumes --at 03:00 --passphrase-file passphrase',
     'skein backup schedule',

@@ -1,10 +1,12 @@
 // `skein backup verify`: proves that a backup brings a namespace back, with an isolated copy.
 
-import { isBackedUp } from '../../../actors/index.ts';
+import { isBackedUp, type BackupScheduleObject } from '../../../actors/index.ts';
 import type { Client } from '../../client/client.ts';
+import type { OperationContext } from '../../client/session.ts';
+import { waitFor } from '../../client/waiting.ts';
 import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
-import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
+import { EXIT, refused, unlessUnavailable, wrongUsage } from '../../shell/failure.ts';
 import { openFolder } from '../backup-folder.ts';
 import { COPY_OF } from '../isolated-copy.ts';
 import { findBackup, unlockBackup, type Backup } from '../opened-backup.ts';
@@ -12,10 +14,29 @@ import { neededPassphrase, passphraseFlag } from '../passphrase-flags.ts';
 import { verifyNamespace } from '../verification.ts';
 import { atFlag, copyFlags, timeoutMsOf, untilMsOf } from '../volume-flags.ts';
 
-async function scheduledDestination({ api }: Client): Promise<string> {
-  const [schedule] = await api.backupSchedules.list();
-  if (schedule !== undefined) return schedule.spec.to;
-  throw refused('No backups are scheduled: name a backup, a directory or a bucket.');
+const isFirstRunning = ({ status }: BackupScheduleObject): boolean =>
+  status.madeAt === undefined && status.failedAt === undefined;
+
+/** The schedule, if it writes to `given` or nothing is given. Waits for its first backup. */
+async function scheduleToVerify(
+  { client, terminal }: OperationContext,
+  given: string | undefined,
+  timeoutMs: number,
+): Promise<BackupScheduleObject | undefined> {
+  const read = async (): Promise<BackupScheduleObject | undefined> => {
+    const schedules = client.api.backupSchedules.list();
+    if (given === undefined) return (await schedules)[0];
+    return (await unlessUnavailable(schedules))?.find(({ spec }) => spec.to === given);
+  };
+  const isReady = (schedule: BackupScheduleObject | undefined): boolean =>
+    schedule === undefined || !isFirstRunning(schedule);
+  return waitFor(client, terminal.interrupted, read, {
+    until: isReady,
+    timeoutMs,
+    progress: (schedule) => [isReady(schedule) ? undefined : 'Waiting for the first backup.'],
+    timeoutText: () =>
+      'The first backup has not ended yet: see skein backup schedule, and repeat this command.',
+  });
 }
 
 async function namespacesWithClaims({ api }: Client): Promise<readonly string[]> {
@@ -41,7 +62,7 @@ async function verify({ args, terminal, session }: Invocation): Promise<number> 
     throw wrongUsage('A check needs both --in WORKLOAD and -- COMMAND.');
   if (named === undefined && (workload !== undefined || args.texts('skip').length > 0))
     throw wrongUsage('--in and --skip need --namespace.');
-  const untilMs = untilMsOf(args);
+  const atMs = untilMsOf(args);
   const options = {
     skipped: args.texts('skip'),
     timeoutMs: timeoutMsOf(args),
@@ -51,7 +72,14 @@ async function verify({ args, terminal, session }: Invocation): Promise<number> 
   const passphrase = await neededPassphrase(args, terminal);
   const context = { ...(await session()), terminal };
   const { client } = context;
-  const location = given ?? (await scheduledDestination(client));
+  const schedule = await scheduleToVerify(context, given, options.timeoutMs);
+  const location = given ?? schedule?.spec.to;
+  if (location === undefined)
+    throw refused('No backups are scheduled: name a backup, a directory or a bucket.');
+  // A backup that is still being written would fail.
+  const { runningSince } = schedule?.status ?? {};
+  const untilMs =
+    runningSince === undefined ? atMs : Math.min(atMs ?? Infinity, Date.parse(runningSince) - 1);
   const { cluster } = (await client.api.peerStatuses.get('self')).status;
   const open = async (): Promise<Backup> =>
     unlockBackup(

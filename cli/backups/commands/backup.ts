@@ -64,9 +64,9 @@ export const backupCommand: Command = {
   },
   asksPeer: true,
   examples: [
-    'skein backup cluster.backup > passphrase',
+    'skein backup cluster.backup >> passphrase',
     'skein backup cluster.backup --passphrase-file passphrase',
-    'skein backup cluster.backup --volumes > passphrase',
+    'skein backup cluster.backup --volumes >> passphrase',
   ],
   run: backup,
 };

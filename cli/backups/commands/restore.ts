@@ -1,6 +1,6 @@
 // `skein restore`: restores objects and data from a backup into a running cluster.
 
-import { podSpecOf } from '../../../actors/index.ts';
+import { namespaceOfImage, podSpecOf } from '../../../actors/index.ts';
 import { targetsOf, type Resources } from '../../client/resources.ts';
 import { formatTable } from '../../output/table.ts';
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
@@ -10,11 +10,12 @@ import { describeBackup, isBucket, listBackups, openFolder } from '../backup-fol
 import { imagesIn, loadImages } from '../backup-images.ts';
 import { backupRows } from '../backup-listing.ts';
 import { type NamedObject, readBackupObjects } from '../backup-objects.ts';
-import { findBackup, timeText, unlockBackup, type Backup } from '../opened-backup.ts';
+import { findBackup, timeText, type Backup } from '../opened-backup.ts';
 import { neededPassphrase, passphraseFlag } from '../passphrase-flags.ts';
 import { fillPendingClaims } from '../pending-claims.ts';
 import { planCopy, startCopy } from '../restore-copy.ts';
 import { restoreObjects } from '../restore-objects.ts';
+import { passedOverText, unlockUsable } from '../usable-backup.ts';
 import { atFlag, copyFlags, timeoutMsOf, untilMsOf } from '../volume-flags.ts';
 import { awaitWorkloads } from '../workload-health.ts';
 
@@ -50,9 +51,11 @@ async function open(
   const own =
     folder.named === undefined ? await context.client.api.peerStatuses.get('self') : undefined;
   const found = await findBackup(folder, { untilMs, cluster: own?.status.cluster });
+  const backup = await unlockUsable(found, passphrase);
   if (own !== undefined)
-    terminal.err(`Using ${found.file.path}, from ${timeText(found.chosen.timeMs)}.\n`);
-  return { context, backup: await unlockBackup(found, passphrase) };
+    terminal.err(`Using ${backup.file.path}, from ${timeText(backup.chosen.timeMs)}.\n`);
+  terminal.err(passedOverText(backup));
+  return { context, backup };
 }
 
 async function restoreCopy(invocation: Invocation, location: string, into: string): Promise<void> {
@@ -74,7 +77,10 @@ async function restoreCopy(invocation: Invocation, location: string, into: strin
     );
   if ((await namespaces.find(into)) === undefined)
     await namespaces.create(copy.namespace as object);
-  const removal = `To remove it: skein delete namespace ${into}\n`;
+  const unloading = copy.images
+    .filter(({ name }) => namespaceOfImage(name) === into)
+    .map(({ name }) => `; skein images unload ${name}`);
+  const removal = `To remove it: skein delete namespace ${into}${unloading.join('')}\n`;
   await startCopy(context, copy).catch((error: unknown) => {
     terminal.err(`Repeat this command to finish the copy. ${removal}`);
     throw error;

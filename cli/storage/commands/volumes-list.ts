@@ -17,7 +17,7 @@ const NAME = 'volumes';
 function survivesText({
   status: { protection, oldVolumeOf, newVolumeOf, otherZone },
 }: VolumeReport): string {
-  if (oldVolumeOf !== undefined) return `- (left by a move of ${oldVolumeOf})`;
+  if (oldVolumeOf !== undefined) return `- (the old data of ${oldVolumeOf})`;
   if (newVolumeOf !== undefined) return `- (being filled for ${newVolumeOf})`;
   if (protection === undefined) return otherZone === undefined ? '- (no volume yet)' : 'unknown';
   return protection.survives === 'storage'

@@ -30,13 +30,13 @@ function holders(search: Partial<CopySearch>): Record<string, string> {
     ...search,
   });
   return Object.fromEntries(
-    [...copies].map(([file, { backup: name, isTorn, lackedBy, leftFromMs }]) => [
+    [...copies].map(([file, { backup: name, isTorn, lackedBy, isLeftOver, timeMs }]) => [
       file,
       [
         name,
         isTorn && 'torn',
         lackedBy && `not ${lackedBy}`,
-        leftFromMs !== undefined && `left from hour ${leftFromMs / HOUR_MS}`,
+        isLeftOver && `left from hour ${timeMs / HOUR_MS}`,
       ]
         .filter(Boolean)
         .join(', '),

@@ -2,6 +2,7 @@
 
 import { unreachable } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { namespaceOfImage } from '../../../kinds/values/namespace-image.ts';
 import type { ContainerStatus, PodSandbox } from '../driver/container-driver.ts';
 import { imagePullBackOff, isPullProblem, pullProblem, shownImageId } from './image-policy.ts';
 import type { HeldImage, PulledImage } from '../../../objects/images/image-store.ts';
@@ -233,11 +234,16 @@ function refused(
   const { run, refusal, attempt, name } = container;
   if (!['finding', 'pulling', 'starting'].includes(run.type)) return container;
   const waitedMs = refusal?.waitMs ?? 0;
-  const waitMs = isPullProblem(reason)
-    ? backoffAfterRestart(refusal !== undefined && isPullProblem(refusal.reason) ? waitedMs : 0)
-    : waitAfterRefusal(waitedMs);
   const image = specOf(pod, name)?.image ?? '';
   const wanted = awaitedImage(pod, container).image;
+  // A built image has no registry to spare, and may be restored at any moment.
+  const backsOff =
+    refusal !== undefined &&
+    isPullProblem(refusal.reason) &&
+    namespaceOfImage(wanted) === undefined;
+  const waitMs = isPullProblem(reason)
+    ? backoffAfterRestart(backsOff ? waitedMs : 0)
+    : waitAfterRefusal(waitedMs);
   return {
     ...container,
     // An instance that did not start does not count as a restart.

@@ -343,6 +343,13 @@ describe('images of containers', () => {
     assert.ok(pod.events().includes('BackOff: Back-off pulling image "busybox:1"'));
   });
 
+  it('that were built are retried every 10 s, since a restore may bring them back', () => {
+    const containers = [named('main', { image: 'skein.invalid/shop/web:1' })];
+    const pod = scriptedPod({ containers }, { main: { unpullable: true } });
+    for (let round = 0; round < 5; round++) pod.pass(10_001);
+    assert.equal(pod.asked().filter((word) => word === 'pull-image main').length, 6);
+  });
+
   it('are pulled at once when the name changes', () => {
     const pod = scriptedPod({}, { main: { unpullable: true } });
     pod.change(({ spec }) => {

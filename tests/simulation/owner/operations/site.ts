@@ -56,7 +56,9 @@ export interface Site {
   readonly skein: (line: string, options?: CommandOptions) => Promise<string>;
   /** Resolves with the output. Fails the test if the command succeeds. */
   readonly skeinFails: (line: string, options?: CommandOptions) => Promise<string>;
-  /** Writes a file into the project's folder. */
+  /** The project's folder. */
+  readonly home: string;
+  /** Writes a file into that folder. */
   readonly write: (name: string, text: string) => void;
 }
 
@@ -103,6 +105,7 @@ function createSite(
     },
     skein: expecting(true),
     skeinFails: expecting(false),
+    home,
     write: (name, text) => writeFileSync(join(home, name), text),
   };
 }

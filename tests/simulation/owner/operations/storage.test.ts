@@ -1,7 +1,15 @@
 // Volume moves, protection, backups and restores in virtual time. The site checks each start of the database.
 
 import assert from 'node:assert/strict';
-import { holderPod, LIFETIME_ANNOTATION, TEMPORARY_LABEL } from '../../../../actors/index.ts';
+import { readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import {
+  BLOB_PREFIX,
+  SCHEDULE_PREFIX,
+  holderPod,
+  LIFETIME_ANNOTATION,
+  TEMPORARY_LABEL,
+} from '../../../../actors/index.ts';
 import { asTemporary } from '../../../../cli/client/temporary-objects.ts';
 import { runOnSite } from './site.ts';
 
@@ -171,8 +179,8 @@ describe("a database's volume on simulated machines", () => {
       assert.equal(await skein('get pvc -o name'), 'persistentvolumeclaim/data\n');
     }));
 
-  it('comes from its newest copy, although a later backup has kept an earlier one', () =>
-    runOnSite({ aws: 1 }, async ({ skein, write, world }) => {
+  it('comes from its newest copy, although later backups have an earlier one or lack an image', () =>
+    runOnSite({ aws: 1 }, async ({ skein, home, write, world }) => {
       await skein('deploy');
       write('passphrase', 'a passphrase of some length');
       for (const words of ['one.backup --volumes', 'two.backup --volumes', 'one.backup']) {
@@ -183,6 +191,19 @@ describe("a database's volume on simulated machines", () => {
         skein(`restore ${backup} pvc/data --replace --dry-run ${PASSPHRASE}`);
       assert.match(await restore('.'), /so its data comes from two.backup/);
       assert.match(await restore('one.backup'), /did not save claim shop.data, and has kept/);
+
+      write('Dockerfile', 'CMD simulate polite memory=20\n');
+      await skein('deploy');
+      await skein(`backup cut.backup --volumes ${PASSPHRASE}`);
+      // A scheduled backup that has ended before its images.
+      const folder = join(home, 'cut.backup.volumes');
+      for (const file of readdirSync(folder))
+        if (file.startsWith(BLOB_PREFIX)) rmSync(join(folder, file));
+      write(`cut.backup.volumes/${SCHEDULE_PREFIX}1`, '');
+      assert.match(await skein('restore . --list'), /cut.backup .*; unfinished/);
+      const output = await restore('.');
+      assert.match(output, /Using \S+one.backup, .*\ncut.backup is later, but/);
+      assert.doesNotMatch(output, /Warning/);
     }));
 
   it("is restored once a helper pod has ended, which is not taken for the user's", () =>
