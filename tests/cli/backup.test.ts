@@ -65,7 +65,8 @@ describe('backups from the command line', () => {
       'schedule',
       's3://backups',
       '--keys-from-env',
-    ]).finally(bucket.close);
+    ]);
+    await bucket.close();
     assert.deepEqual([code, out], [1, '']);
     assert.match(err, /403 The signature does not match\nThe schedule was not changed/);
   });
