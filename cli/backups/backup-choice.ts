@@ -101,3 +101,10 @@ export function chooseCopies({
     }),
   );
 }
+
+/** The latest time of a backup to verify. One that is still being written would fail. */
+export const verifiableUntilMs = (
+  atMs: number | undefined,
+  runningSince: string | undefined,
+): number | undefined =>
+  runningSince === undefined ? atMs : Math.min(atMs ?? Infinity, Date.parse(runningSince) - 1);

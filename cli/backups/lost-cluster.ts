@@ -15,7 +15,7 @@ const READ_BYTES = 8 << 20;
 const section = (title: string, names: readonly string[]): string =>
   names.length === 0 ? '' : `${title}:\n${names.map((name) => `  ${name}\n`).join('')}`;
 
-function contentsText(backup: LostCluster): string {
+export function contentsText(backup: LostCluster): string {
   const { manifest, federation, lostZones = [] } = backup;
   const ofOtherZones = lostZones
     .flatMap((zone) => zone.manifest.claims)

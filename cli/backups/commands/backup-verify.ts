@@ -7,6 +7,7 @@ import { waitFor } from '../../client/waiting.ts';
 import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { EXIT, refused, unlessUnavailable, wrongUsage } from '../../shell/failure.ts';
+import { verifiableUntilMs } from '../backup-choice.ts';
 import { openFolder } from '../backup-folder.ts';
 import { COPY_OF } from '../isolated-copy.ts';
 import { findBackup, unlockBackup, type Backup } from '../opened-backup.ts';
@@ -76,10 +77,7 @@ async function verify({ args, terminal, session }: Invocation): Promise<number> 
   const location = given ?? schedule?.spec.to;
   if (location === undefined)
     throw refused('No backups are scheduled: name a backup, a directory or a bucket.');
-  // A backup that is still being written would fail.
-  const { runningSince } = schedule?.status ?? {};
-  const untilMs =
-    runningSince === undefined ? atMs : Math.min(atMs ?? Infinity, Date.parse(runningSince) - 1);
+  const untilMs = verifiableUntilMs(atMs, schedule?.status.runningSince);
   const { cluster } = (await client.api.peerStatuses.get('self')).status;
   const open = async (): Promise<Backup> =>
     unlockBackup(

@@ -1,7 +1,7 @@
 // Which backup gives a claim its data.
 
 import assert from 'node:assert/strict';
-import { chooseCopies, type CopySearch } from '../../../cli/backups/backup-choice.ts';
+import { chooseCopies, verifiableUntilMs, type CopySearch } from '../../../cli/backups/backup-choice.ts';
 import type { ListedBackup } from '../../../cli/backups/backup-folder.ts';
 
 const HOUR_MS = 3_600_000;
@@ -90,6 +90,20 @@ describe('the data of a claim', () => {
     assert.equal(
       holders({ backups: [BACKUPS[0]!, running], chosen: running })['shop.db'],
       'paris-1',
+    );
+  });
+});
+
+describe('the backup that is verified', () => {
+  it('began before the one that is being written, and no later than --at', () => {
+    const running = '1970-01-01T02:00:00Z';
+    assert.deepEqual(
+      [
+        verifiableUntilMs(undefined, undefined),
+        verifiableUntilMs(undefined, running),
+        verifiableUntilMs(HOUR_MS, running),
+      ],
+      [undefined, 2 * HOUR_MS - 1, HOUR_MS],
     );
   });
 });

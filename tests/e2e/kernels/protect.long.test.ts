@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -190,5 +190,22 @@ describe('the protected database of the Compose tutorial', function () {
     await untilReplicated('True');
     await placeOrders();
     assert.deepEqual(await customer.lost(), []);
+  });
+
+  it('is backed up while orders arrive, and restored with all that came before', async () => {
+    await untilReplicated('True');
+    const backup = join(zone.directoryOf(THIRD_PEER), 'shop.backup');
+    writeFileSync(`${backup}.passphrase`, 'a passphrase for tests');
+    const passphrase = `--passphrase-file=${backup}.passphrase`;
+    await placeOrders();
+    const lastBefore = customer.acknowledged.at(-1)!;
+    const output = await skein(`backup ${backup} --volumes ${passphrase}`);
+    assert.match(output, /Saved the data of claim shop.db-data: .*frozen for/);
+    await placeOrders();
+    await customer.hangUp();
+    await skein(`restore ${backup} pvc/db-data -n shop --replace ${passphrase}`);
+    assert.equal((await claim('db-data')).spec?.storageClassName, 'replicated');
+    const lost = await customer.lost();
+    assert.ok(lost.length >= ORDERS && lost[0]! > lastBefore, `${lastBefore}; lost ${lost.join()}`);
   });
 });
