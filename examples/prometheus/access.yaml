@@ -1,9 +1,11 @@
 # An account for Prometheus: it may find what runs here and read what it measures, and nothing else.
 #
 #     kubectl apply -f access.yaml
-#     kubectl create token prometheus --duration=24h > token       or `skein token create --api`, for a token that may do more
+#     kubectl create token prometheus --duration=24h > token
 #     kubectl get configmap kube-root-ca.crt -o 'jsonpath={.data.ca\.crt}' > authority.pem
 #     prometheus --config.file=prometheus.yaml
+#
+# `skein token create --api` makes a token that may do more.
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: prometheus, namespace: default }
