@@ -18,7 +18,13 @@ export { hostPeer } from './peer/host/host.ts';
 export { describeAddresses } from './peer/host/addresses/address-summary.ts';
 export { architectureOf, runsNatively } from './objects/images/architecture.ts';
 export { inspectMachine, surveyOwnPorts } from './peer/host/host-inspection.ts';
-export type { PortOpening } from './node/health/checks/firewall-remedies.ts';
+export {
+  listText,
+  openingRemedy,
+  openingsOf,
+  type PortOpening,
+} from './node/health/checks/firewall-remedies.ts';
+export { baseChains, closedPorts, firewallKind } from './node/health/firewall-rules.ts';
 export { findEngine } from './peer/host/adapters/containers-adapters.ts';
 export { PRIVATE_ENGINE_SOCKET } from './node/containers/cri/default-sockets.ts';
 export { readStoredPeer } from './peer/host/stored-peer.ts';

@@ -3,6 +3,7 @@
 import { FOUNDER_MARK, PROGRAM } from './service/service-program.ts';
 import { UNIT_FILE } from './service/systemd.ts';
 import { refused } from '../shell/failure.ts';
+import { PORT_CHECK_UNIT } from './port-probes.ts';
 import type { Release } from './releases.ts';
 import type { Remote } from './ssh.ts';
 import type { PeerStatusOfAnyRelease } from '../client/api/health-resources.ts';
@@ -29,8 +30,17 @@ const INSPECT = [
   `echo "free=$(df -Pk /usr/local/bin | tail -n 1 | tr -s ' ' | cut -d ' ' -f 4)"`,
   `test ! -f ${PROGRAM} || echo "digest=sha256:$(sha256sum < ${PROGRAM} | cut -c 1-64)"`,
   `test ! -f ${FOUNDER_MARK} || echo "founding=$(cat ${FOUNDER_MARK})"`,
-  `test ! -f ${UNIT_FILE} || { echo service=yes; echo "status=$(${OWN_SKEIN} status -o json 2> /dev/null | tr -d '\\n')"; }`,
+  `! systemctl -q is-active ${PORT_CHECK_UNIT} 2> /dev/null || echo checking=yes`,
+  'echo "addresses=$(hostname -I 2> /dev/null)"',
+  `echo "routed=$(ip -4 route get 203.0.113.1 2> /dev/null | sed -n 's/.* src \\([^ ]*\\).*/\\1/p')"`,
+  `echo "listening=$(cat /proc/net/tcp /proc/net/tcp6 2> /dev/null | sed -n 's/^ *[0-9]*: [^ ]*:\\([^ ]*\\) [^ ]* 0A .*/\\1/p' | tr '\\n' ' ')"`,
+  `test ! -f ${UNIT_FILE} || { echo service=yes; grep ^ExecStart= ${UNIT_FILE} || true; echo "status=$(${OWN_SKEIN} status -o json 2> /dev/null | tr -d '\\n')"; }`,
 ].join('; ');
+
+/** What `skein status` prints. */
+type OwnStatus = PeerStatusOfAnyRelease['status'] & {
+  readonly operations?: readonly { readonly title: string }[];
+};
 
 export interface Inspected {
   readonly remote: Remote;
@@ -38,11 +48,21 @@ export interface Inspected {
   readonly architecture: string;
   /** Of the installed executable. */
   readonly digest: string | undefined;
+  /** Those of its interfaces. */
+  readonly addresses: readonly string[];
+  /** The source of its IPv4 default route, which a first peer takes as its address. */
+  readonly routedAddress: string | undefined;
+  /** The TCP ports on which programs listen. */
+  readonly usedPorts: readonly number[];
+  /** Whether those may be the listeners of another run's port check. */
+  readonly isCheckingPorts: boolean;
   readonly hasService: boolean;
+  /** The line of the service's unit that has its flags. */
+  readonly unit: string | undefined;
   /** The content of `FOUNDER_MARK`. */
   readonly foundedFrom?: string;
   /** Undefined unless a peer runs there and responds. */
-  readonly peer: PeerStatusOfAnyRelease['status'] | undefined;
+  readonly peer: OwnStatus | undefined;
 }
 
 /** Throws for a machine that cannot run the service. */
@@ -65,11 +85,17 @@ export function parseInspection(output: string): Omit<Inspected, 'remote'> {
     throw refused(
       `It has ${Math.floor(Number(facts.get('free')) / 1_024)} MiB free in /usr/local/bin, and needs 1 GiB.`,
     );
+  const words = (name: string): readonly string[] => facts.get(name)?.match(/\S+/g) ?? [];
   return {
     hostname: facts.get('hostname') ?? '',
     architecture,
     digest: facts.get('digest'),
+    addresses: words('addresses'),
+    routedAddress: words('routed')[0],
+    usedPorts: words('listening').map((port) => Number.parseInt(port, 16)),
+    isCheckingPorts: facts.has('checking'),
     hasService,
+    unit: facts.has('ExecStart') ? `ExecStart=${facts.get('ExecStart')}` : undefined,
     ...(facts.has('founding') && { foundedFrom: facts.get('founding')! }),
     peer: status.startsWith('{')
       ? (JSON.parse(status) as PeerStatusOfAnyRelease).status

@@ -1,8 +1,12 @@
 // Runs scripts as root on a machine, through the system's `ssh`. The user's configuration, agent and known hosts apply.
 
 import { spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { lookup } from 'node:dns/promises';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { connect as connectTcp } from 'node:net';
+import { resolve as resolvePath } from 'node:path';
 import { createInterface } from 'node:readline';
+import type { HostPort } from '../../mesh/index.ts';
 import { portsOf, type CommandPorts } from '../client/command-ports.ts';
 import { askHidden } from '../shell/confirmation.ts';
 import { refused, unreachablePeer, wrongUsage } from '../shell/failure.ts';
@@ -13,6 +17,8 @@ const SSH_FAILED = 255;
 /** sudo and non-login shells may lack some of these. */
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const ERROR_LINES = 6;
+/** Also for the connections that machines try to each other. */
+export const REACH_TIMEOUT_MS = 4_000;
 
 export interface RunOptions {
   /** Unlike an argument, it is hidden from other users. */
@@ -24,8 +30,10 @@ export interface RunOptions {
 export interface Remote {
   /** As the user wrote it. */
   readonly destination: string;
-  /** The host that `ssh` connects to; undefined if it goes through another one. */
-  readonly host: string | undefined;
+  /** The file of `-i`, as the user wrote it. */
+  readonly keyFile?: string | undefined;
+  /** The address that `ssh` connects to; undefined if it goes through another host. */
+  readonly reachedAt: string | undefined;
   /** The machine's own address on that connection. */
   readonly localAddress: string;
   /** Resolves with the standard output. Throws the end of the error output if the script fails. */
@@ -35,21 +43,24 @@ export interface Remote {
 export interface Connections {
   /** Call it for one machine at a time if a person may have to answer prompts. */
   readonly connect: (destination: string) => Promise<Remote>;
+  /** Whether this computer gets a TCP connection, whose first bytes are the greeting if one is given. */
+  readonly reaches: (address: HostPort, greeting?: string) => Promise<boolean>;
   readonly close: () => Promise<void>;
 }
 
 export interface SshPorts extends CommandPorts {
   /** Default: the system's `ssh`. */
-  readonly openConnections?: (terminal: Terminal) => Connections;
+  readonly openConnections?: (terminal: Terminal, keyFile?: string) => Connections;
 }
 
 /** The connections are open while `work` runs. */
 export async function withConnections<T>(
   terminal: Terminal,
   work: (connections: Connections) => Promise<T>,
+  keyFile?: string,
 ): Promise<T> {
   const { openConnections = openSshConnections }: SshPorts = portsOf(terminal);
-  const connections = openConnections(terminal);
+  const connections = openConnections(terminal, keyFile);
   try {
     return await work(connections);
   } finally {
@@ -116,7 +127,51 @@ function outputOf({ code, stdout, stderr }: Exit): string {
     : refused(said || `A command exited with ${code}.`);
 }
 
-function openSshConnections(terminal: Terminal): Connections {
+/** What the login says when it fails. An image that disables root names the right user on the standard output. */
+export function loginFailure(destination: string, { code, stdout, stderr }: Exit): Exit {
+  const host = destination.replace(/^.*@/, '');
+  const [, user] = /login as the user "([\w.-]+)"/.exec(stdout) ?? [];
+  if (user !== undefined)
+    return {
+      code,
+      stdout,
+      stderr: `This machine accepts the user ${user}: name it as ${user}@${host}.`,
+    };
+  const advice = stderr.includes('Permission denied')
+    ? `Name the user of the machine's image, as in ubuntu@${host}, and the key with -i FILE.`
+    : '';
+  return {
+    code,
+    stdout,
+    stderr: [stdout, stderr, advice]
+      .map((text) => text.trim())
+      .filter(Boolean)
+      .join('\n'),
+  };
+}
+
+const reaches: Connections['reaches'] = (address, greeting) =>
+  new Promise((resolve) => {
+    const socket = connectTcp({ ...address, timeout: REACH_TIMEOUT_MS });
+    const end = (isReached: boolean): void => {
+      socket.destroy();
+      resolve(isReached);
+    };
+    if (greeting === undefined) socket.on('connect', () => end(true));
+    socket.on('data', (bytes) => end(String(bytes).trim() === greeting));
+    for (const event of ['timeout', 'error', 'end']) socket.on(event, () => end(false));
+  });
+
+function keyOptions({ directory }: Terminal, keyFile: string | undefined): readonly string[] {
+  if (keyFile === undefined) return [];
+  const path = resolvePath(directory, keyFile);
+  if (!existsSync(path)) throw refused(`The key file ${path} does not exist.`);
+  // sshd ends the connection after six keys, which an agent may have.
+  return ['-i', path, '-o', 'IdentitiesOnly=yes'];
+}
+
+function openSshConnections(terminal: Terminal, keyFile?: string): Connections {
+  const key = keyOptions(terminal, keyFile);
   // The path of a socket may have about 100 characters, and the temporary directory of macOS takes half of that.
   const sockets = mkdtempSync('/tmp/skein-ssh-');
   const options = [
@@ -133,18 +188,24 @@ function openSshConnections(terminal: Terminal): Connections {
 
   const connect = async (destination: string): Promise<Remote> => {
     const send = (command: string, more?: RunOptions): Promise<Exit> =>
-      ssh([...options, '-T', '--', destination, command], terminal, more);
+      ssh([...options, ...key, '-T', '--', destination, command], terminal, more);
     const settings = outputOf(await ssh(['-G', '--', destination], terminal));
     // The login shell may be any, and its start-up files may print.
-    const login = outputOf(await send(`sh -c 'echo "skein-login $(id -u) $SSH_CONNECTION"'`));
+    const exit = await send(`sh -c 'echo "skein-login $(id -u) $SSH_CONNECTION"'`);
     connected.push(destination);
+    const login = outputOf(exit.code === 0 ? exit : loginFailure(destination, exit));
     const [, uid, localAddress = ''] = /^skein-login (\d+) (?:\S+ \S+ (\S+))?/m.exec(login) ?? [];
     if (uid === undefined) throw refused(`The login ran no command, but printed: ${login.trim()}`);
     const sudo = uid === '0' ? { words: '', input: '' } : await sudoOn(destination, send);
     const isProxied = /^proxy(jump|command) (?!none$)/m.test(settings);
+    const host = isProxied ? undefined : /^hostname (\S+)$/m.exec(settings)?.[1];
+    const family = localAddress.includes(':') ? 6 : 4;
+    const found =
+      host === undefined ? undefined : await lookup(host, { family }).catch(() => undefined);
     return {
       destination,
-      host: isProxied ? undefined : /^hostname (\S+)$/m.exec(settings)?.[1],
+      keyFile,
+      reachedAt: found?.address,
       localAddress,
       run: async (script, { input = '', ...rest } = {}) => {
         const command = `${sudo.words}sh -ec ${quote(`export PATH=${PATH}; cd /; ${script}`)}`;
@@ -180,6 +241,7 @@ function openSshConnections(terminal: Terminal): Connections {
 
   return {
     connect,
+    reaches,
     close: async () => {
       const quiet = { ...terminal, interrupted: new AbortController().signal };
       await Promise.allSettled(

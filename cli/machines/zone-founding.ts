@@ -9,7 +9,6 @@ import type { Terminal } from '../shell/terminal.ts';
 import { FOUNDER_MARK } from './service/service-program.ts';
 import { inspect, OWN_SKEIN, type Inspected } from './inspection.ts';
 import { waitFor } from '../client/waiting.ts';
-import { progressPrinter } from './machine-list.ts';
 import { quote } from './ssh.ts';
 
 const START_TIMEOUT_MS = 30_000;
@@ -20,6 +19,7 @@ export interface Founding {
   readonly from: string;
   readonly session: Session | undefined;
   readonly terminal: Terminal;
+  readonly note: (sentence: string) => void;
 }
 
 export const markFounder = ({ remote }: Inspected, from: string): Promise<unknown> =>
@@ -49,11 +49,10 @@ export async function inviteAdministrator({ remote }: Inspected, name: string): 
 
 export async function finishFounding(
   founder: Inspected,
-  { zone, from, session, terminal }: Founding,
+  { zone, from, session, terminal, note }: Founding,
 ): Promise<void> {
-  const progress = progressPrinter(founder, terminal);
   await founder.remote.run(`${OWN_SKEIN} zones allow ${quote(from)} --admin`);
-  progress(`the administrators of zone ${from} also administer ${zone}`);
+  note(`The administrators of zone ${from} also administer ${zone}.`);
   await session?.updateLogin();
   const user = certifiedUser(session?.login());
   if (session !== undefined && user !== undefined) {
@@ -62,7 +61,7 @@ export async function finishFounding(
       await inviteAdministrator(founder, user),
       terminal,
     );
-    progress(`this computer is signed in to zone ${zone} too`);
+    note(`This computer is signed in to zone ${zone} too.`);
   }
   await unmarkFounder(founder);
 }

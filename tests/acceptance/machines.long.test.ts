@@ -128,7 +128,11 @@ describe('machines that are operated from the laptop', function () {
         "nft 'add table inet closed; add chain inet closed out { type filter hook output priority 0; }; add rule inet closed out tcp dport 7460 reject'",
       );
     const command = 'skein machines add root@m1 admin@m2 root@m3';
-    const first = await refused(command);
+    assert.match(
+      await refused(command),
+      /Nothing was changed\.\nm1: It is not reached at TCP 7460 from m3/,
+    );
+    const first = await refused(`${command} --skip-port-check`);
     assert.match(first, /root@m3: failed: It reaches no peer at 192\.0\.2\.11:7460/);
     assert.match(first, /Signed in as root@/);
     await site().machine('m3').run('nft delete table inet closed');

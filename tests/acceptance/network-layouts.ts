@@ -6,6 +6,11 @@ export const LAPTOP_IPV6 = '2001:db8::254';
 export const ROUTER = '192.0.2.1';
 export const NAT_GATEWAY = '10.0.1.1';
 const OFF_LINK_GATEWAY = '172.31.1.1';
+/** A further public address, which the provider sends to the first machine. */
+export const FLOATING = '192.0.2.50';
+export const OVERLAY = '100.64.0.0/24';
+/** The laptop's address in the overlay network. */
+export const LAPTOP_IN_OVERLAY = '100.64.0.254';
 
 /** The public IPv4 address of a site's machine, which is also its address in the tutorials. */
 export const addressOf = (index: number): string => `192.0.2.${11 + index}`;
@@ -17,7 +22,10 @@ export type Layout =
   | 'two-interfaces'
   | 'nat'
   | 'off-link-gateway'
-  | 'source-filter';
+  | 'source-filter'
+  | 'floating'
+  | 'anchor'
+  | 'overlay';
 
 export interface MachineAddresses {
   readonly layout: Layout;
@@ -35,6 +43,8 @@ export function addressesIn(layout: Layout, index: number): MachineAddresses {
   const [ipv4, ipv6] = [addressOf(index), `2001:db8::${11 + index}`];
   if (layout === 'ipv6-only') return { layout, public: [ipv6] };
   if (layout === 'dual-stack') return { layout, public: [ipv4, ipv6] };
+  if (layout === 'overlay') return { layout, public: [`100.64.0.${11 + index}`] };
+  if (layout === 'anchor') return { layout, public: [ipv4], private: `10.106.0.${11 + index}` };
   if (layout === 'two-interfaces')
     return { layout, public: [ipv4], private: `10.0.0.${11 + index}` };
   if (layout === 'nat') return { layout, public: [ipv4], private: `10.0.1.${11 + index}` };
@@ -66,6 +76,15 @@ export interface Wiring {
 const configure = (device: string, address: string): string =>
   `ip link set ${device} up; ip address add ${address} dev ${device}${isIpv6(address) ? ' nodad' : ''}`;
 
+const hostNumber = ({ public: [address] }: MachineAddresses): string => address.split('.')[3]!;
+
+/** Creates the interface of the layout `overlay`, in the machine's network namespace. */
+export function overlayInterface(machine: MachineAddresses): string {
+  const number = hostNumber(machine);
+  return `ip link add overlay0 address 02:00:00:00:01:${number} mtu 1280 type vxlan id ${number} remote 192.168.${number}.1 dstport 4790
+    ${configure('overlay0', `${machine.public[0]}/32`)}; ip route add ${OVERLAY} dev overlay0`;
+}
+
 /** `pid` is a process in the machine's network namespace. */
 export function wiringOf(machine: MachineAddresses, pid: number): Wiring {
   const [address] = machine.public;
@@ -75,6 +94,8 @@ export function wiringOf(machine: MachineAddresses, pid: number): Wiring {
   const routedLink = `${link}; ip route replace ${address} dev ${port}
     echo 1 > /proc/sys/net/ipv4/conf/${port}/proxy_arp; echo 0 > /proc/sys/net/ipv4/neigh/${port}/proxy_delay`;
   const behindRouter = `${configure('eth0', `${address}/24`)}; ip route add default via ${ROUTER}`;
+  const number = hostNumber(machine);
+  const ifFirst = (script: string): string => (address === addressOf(0) ? script : '');
   switch (machine.layout) {
     case 'flat':
     case 'dual-stack':
@@ -118,6 +139,31 @@ export function wiringOf(machine: MachineAddresses, pid: number): Wiring {
         attachesTo: 'router',
         outside: `${routedLink}; echo 1 > /proc/sys/net/ipv4/conf/${port}/rp_filter`,
         inside: behindRouter,
+      };
+    case 'floating':
+      return {
+        attachesTo: 'router',
+        outside: `${link}; ip address add ${OFF_LINK_GATEWAY}/32 dev ${port}; ip route replace ${address} dev ${port}
+          ${ifFirst(`ip route replace ${FLOATING} dev ${port}`)}`,
+        inside: `${configure('eth0', `${FLOATING}/32`)}; ${configure('eth0', `${address}/32`)}
+          ip route add default via ${OFF_LINK_GATEWAY} dev eth0 onlink src ${address}`,
+      };
+    case 'anchor':
+      return {
+        attachesTo: 'router',
+        outside: `${routedLink}; ip route replace 10.10.0.${number} dev ${port}
+          ip link add p${pid} type veth peer name eth1 netns ${pid}; ip link set p${pid} master private up
+          ${ifFirst(`ip route replace ${FLOATING} dev ${port}; nft add element ip provider private_of '{ ${FLOATING} : 10.10.0.${number} }'`)}`,
+        inside: `${behindRouter}; ${configure('eth0', `10.10.0.${number}/16`)}; ${configure('eth1', `${machine.private}/20`)}`,
+      };
+    case 'overlay':
+      return {
+        attachesTo: 'router',
+        outside: `${link}; ip address add 192.168.${number}.1/24 dev ${port}; ip route replace 192.168.${number}.20 dev ${port}
+          ip link delete tunnel${number} 2> /dev/null || true
+          ip link add tunnel${number} mtu 1280 master overlay up type vxlan id ${number} remote 192.168.${number}.20 dstport 4790`,
+        inside: `${configure('eth0', `192.168.${number}.20/24`)}; ip route add default via 192.168.${number}.1
+          ${overlayInterface(machine)}`,
       };
   }
 }

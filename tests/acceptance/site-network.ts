@@ -6,8 +6,10 @@ import { serve } from './serve.ts';
 import {
   isIpv6,
   LAPTOP,
+  LAPTOP_IN_OVERLAY,
   LAPTOP_IPV6,
   NAT_GATEWAY,
+  OVERLAY,
   ROUTER,
   wiringOf,
   type MachineAddresses,
@@ -31,19 +33,27 @@ ip link set uplink up; ip address add ${ROUTER}/24 dev uplink; ip route add defa
 echo 1 > ipv4/conf/uplink/proxy_arp; echo 0 > ipv4/neigh/uplink/proxy_delay
 ip link add private up type bridge
 ip link add translated address 02:00:00:00:00:02 up type bridge; ip address add ${NAT_GATEWAY}/24 dev translated
+ip link add overlay address 02:00:00:00:00:03 mtu 1280 up type bridge; ip address add ${LAPTOP_IN_OVERLAY}/24 dev overlay
+nsenter --target=${laptopPid} --net ip route add ${OVERLAY} via ${ROUTER}
 nft -f - <<'RULES'
 table ip provider {
   set closed { type ipv4_addr; }
   map private_of { type ipv4_addr : ipv4_addr; }
   map public_of { type ipv4_addr : ipv4_addr; }
   chain inbound { type nat hook prerouting priority dstnat; dnat to ip daddr map @private_of; }
-  chain outbound { type nat hook postrouting priority srcnat; snat to ip saddr map @public_of; }
+  chain outbound {
+    type nat hook postrouting priority srcnat
+    oifname overlay masquerade
+    ip saddr 192.168.0.0/16 masquerade
+    snat to ip saddr map @public_of
+  }
   chain firewall {
     type filter hook forward priority filter
     ct state established,related accept
     ip saddr ${LAPTOP} ip daddr @closed meta l4proto { tcp, udp } th dport { ${[...OPEN_PORTS, ...servicePorts].join()} } accept
     ip daddr @closed drop
     oifname translated ct status ! dnat drop
+    ip daddr { 10.10.0.0/16, 192.168.0.0/16 } ct status ! dnat drop
   }
 }
 RULES`;
@@ -72,6 +82,8 @@ export interface SiteNetwork {
   readonly laptopAddresses: readonly string[];
   /** Connects the network namespace of the process `pid`. */
   readonly plugIn: (machine: MachineAddresses, pid: number) => Promise<void>;
+  /** Runs a script in the network of the provider's router. */
+  readonly onRouter: (script: string) => Promise<string>;
   readonly kill: () => Promise<void>;
 }
 
@@ -96,6 +108,7 @@ export async function startNetwork(
       await shell(outside, { inside: otherEnd.inside });
       await shell(inside, { inside: networkOf(pid) });
     },
+    onRouter: async (script) => shell(script, { inside: (await startRouter()).inside }),
     kill: async () => {
       await laptop.kill();
       await (await router)?.kill();

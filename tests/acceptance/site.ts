@@ -107,6 +107,7 @@ export interface Site {
   readonly laptopAddresses: readonly string[];
   /** Runs a script in the laptop's home directory. It has `bin` in its PATH, and its curl resolves the site's name and trusts the ACME server. */
   readonly onLaptop: (script: string) => Promise<CommandResult>;
+  readonly onRouter: SiteNetwork['onRouter'];
   readonly laptopHome: string;
   /** The command prefix that runs a program in the laptop's network. */
   readonly laptopNetwork: readonly string[];
@@ -213,6 +214,7 @@ export async function startSite(
     addresses,
     laptopAddresses: network.laptopAddresses,
     onLaptop: (script) => tryShell(script, onLaptop),
+    onRouter: network.onRouter,
     laptopHome,
     laptopNetwork: network.inside,
     startService: (service) => {

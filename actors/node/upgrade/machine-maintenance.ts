@@ -28,5 +28,7 @@ export interface MachineMaintenance {
   readonly lastUpgrade: () => Promise<LocalUpgrade | undefined>;
   /** Verifies the executable in the blob, and starts a supervisor that installs it and outlives this peer. */
   readonly install: (id: string, release: PlannedRelease) => Promise<Result<unknown>>;
+  /** The program that blocks a shutdown now, such as apt, with its reason. */
+  readonly shutdownInhibitor: () => Promise<string | undefined>;
   readonly reboot: () => Promise<Result<unknown>>;
 }

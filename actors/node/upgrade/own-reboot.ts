@@ -12,7 +12,10 @@ const RETRY_MS = 2_000;
 export interface OwnRebootDependencies {
   readonly store: Pick<Store, 'view' | 'watch' | 'barrier' | 'transact'>;
   readonly mesh: Pick<Mesh, 'self'>;
-  readonly machine: Pick<MachineMaintenance, 'boot' | 'rebootRefusal' | 'reboot'>;
+  readonly machine: Pick<
+    MachineMaintenance,
+    'boot' | 'rebootRefusal' | 'shutdownInhibitor' | 'reboot'
+  >;
 }
 
 export function ownRebootLoop({ store, mesh, machine }: OwnRebootDependencies): LoopDefinition {
@@ -22,8 +25,8 @@ export function ownRebootLoop({ store, mesh, machine }: OwnRebootDependencies): 
     const isOwn = request?.peer === mesh.self && request.boot === machine.boot;
     return isOwn && machine.rebootRefusal === undefined ? request : undefined;
   };
-  /** A request that was stored before this peer started has been tried by its predecessor. */
-  const earlier = revisionOfRequest();
+  /** A request that was stored before this peer started has been tried by its predecessor, unless it waits. */
+  const earlier = openRequest()?.inhibitor === undefined ? revisionOfRequest() : undefined;
   let tried: { readonly revision: number | undefined; readonly failure: string | undefined } = {
     revision: earlier,
     failure: 'its peer has restarted since the request',
@@ -32,11 +35,19 @@ export function ownRebootLoop({ store, mesh, machine }: OwnRebootDependencies): 
     watch: ({ wake }) => [rebootRecord.watch(store, wake)],
     step: async ({ log, clock }) => {
       if (openRequest() === undefined) return undefined;
+      const inhibitor = await machine.shutdownInhibitor();
       // A peer that was stopped may still see a request that has been withdrawn.
       if (!(await store.barrier(BARRIER_TIMEOUT_MS)).ok) return RETRY_MS;
       const request = openRequest();
       const revision = revisionOfRequest();
       if (request === undefined || clock.wallMs() > (request.untilMs ?? Infinity)) return undefined;
+      if (revision !== tried.revision && inhibitor !== request.inhibitor) {
+        const written = await store.transact(
+          rebootRecord.swap(store.view, { ...request, inhibitor }),
+        );
+        if (written.ok) return 0;
+      }
+      if (revision !== tried.revision && inhibitor !== undefined) return RETRY_MS;
       if (revision !== tried.revision) {
         log.info('rebooting this machine', { by: request.by });
         const asked = await machine.reboot();

@@ -33,6 +33,27 @@ export interface SystemMaintenanceOptions {
   readonly isForbidden: boolean;
 }
 
+const LIST_INHIBITORS = [
+  '--json=short',
+  'call',
+  'org.freedesktop.login1',
+  '/org/freedesktop/login1',
+  'org.freedesktop.login1.Manager',
+  'ListInhibitors',
+];
+const INHIBITOR_TEXT_LIMIT = 200;
+type Inhibitor = readonly [what: string, who: string, why: string, mode: string];
+
+/** Before version 257, systemd would let root reboot in the middle of a package installation. */
+async function shutdownInhibitor(): Promise<string | undefined> {
+  const listed = await runProgram('busctl', LIST_INHIBITORS, { timeoutMs: PROGRAM_TIMEOUT_MS });
+  // Without logind there are no inhibitors.
+  if (!listed.ok) return undefined;
+  const { data } = JSON.parse(listed.value) as { readonly data: readonly [readonly Inhibitor[]] };
+  const found = data[0].find(([what, , , mode]) => mode === 'block' && what.includes('shutdown'));
+  return found && `${found[1]} (${found[2]})`.slice(0, INHIBITOR_TEXT_LIMIT);
+}
+
 export function createSystemMaintenance({
   dataDirectory,
   isService,
@@ -82,6 +103,7 @@ export function createSystemMaintenance({
         await rm(file, { force: true });
       }
     },
+    shutdownInhibitor,
     reboot: () =>
       runProgram('systemctl', ['reboot', '--no-block'], { timeoutMs: PROGRAM_TIMEOUT_MS }),
   };

@@ -37,6 +37,8 @@ export interface RebootStatus {
   readonly obstacle?: string | undefined;
   /** Why the last request has not rebooted it. */
   readonly failure?: string | undefined;
+  /** The program for which the requested reboot waits. */
+  readonly inhibitor?: string | undefined;
 }
 
 export interface VolumeFacts {

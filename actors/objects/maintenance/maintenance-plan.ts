@@ -218,6 +218,8 @@ const reboot: Planner = (before, facts) => {
     return refuse(maintenance, facts, `${machine} did not reboot: ${status.failure}`);
   if (status.obstacle === undefined && status.boot === before.boot)
     return wait(maintenance, `${machine} has not begun its reboot`, [action]);
+  if (status.inhibitor !== undefined)
+    return wait(maintenance, `the shutdown of ${machine} is inhibited by ${status.inhibitor}`);
   const isDown = maintenance.isRequested === true || !status.isAlive;
   return wait(
     maintenance,

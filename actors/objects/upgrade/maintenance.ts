@@ -70,6 +70,8 @@ export const rebootRecord = defineRecord(
     untilMs: z.number().optional(),
     /** Why the machine has not rebooted. Written by its peer. */
     failure: z.string().optional(),
+    /** The program that inhibits the shutdown, while the peer keeps trying. Written by its peer. */
+    inhibitor: z.string().optional(),
   }),
 );
 

@@ -42,8 +42,9 @@ export interface OwnPorts {
   readonly openings: readonly PortOpening[];
   /** The ports of the pod network. In iptables, and so in ufw, the peer opens them itself. */
   readonly overlay: readonly PortOpening[];
-  /** Undefined unless ufw is active. */
-  readonly isClosedByUfw: boolean | undefined;
+  /** The program that manages the firewall; undefined if nothing denies by default. */
+  readonly kind: string | undefined;
+  readonly isClosed: boolean;
 }
 
 /** The ports that a peer with these options needs in the machine's firewall. */
@@ -54,6 +55,7 @@ export async function surveyOwnPorts(options: HostOptions): Promise<OwnPorts> {
   return {
     openings: openingsOf([...closedPorts, ...openPorts], meshPort),
     overlay: options.isWitness === true ? [] : [{ ports: `${wire}-${probes}`, protocol: 'udp' }],
-    isClosedByUfw: kind === 'ufw' ? closedPorts.length > 0 : undefined,
+    kind,
+    isClosed: closedPorts.length > 0,
   };
 }

@@ -266,7 +266,12 @@ function rebootObjects(
           ? 'its peer cannot reboot it'
           : (boot.refusal ?? quorumObstacle(peer, peers));
     const failure = last?.peer === id ? last.failure : undefined;
-    return { id, metadata: { name }, status: { isAlive, boot: boot?.id, obstacle, failure } };
+    const inhibitor = isRebooting(id) ? last?.inhibitor : undefined;
+    return {
+      id,
+      metadata: { name },
+      status: { isAlive, boot: boot?.id, obstacle, failure, inhibitor },
+    };
   });
 }
 

@@ -148,14 +148,15 @@ export const rolloutDuty = (sources: RolloutSources): DutyDefinition => ({
   spawn: loopWork(DUTY, (lock) => rolloutLoop(sources, lock)),
 });
 
-/** A peer reports that its own machine did not reboot. */
-function isRebootFailure(
+/** A peer reports that its own machine did not reboot, or has to wait. */
+function isRebootReport(
   { before, value }: ProposedRecord,
   { behalf, peer }: ProposedWrites,
 ): boolean {
   const old = before && rebootRecord.decode(before);
   const next = rebootRecord.parse(value ?? '');
-  return behalf === undefined && old?.peer === peer && next?.boot === '' && next.peer === peer;
+  if (behalf !== undefined || old?.peer !== peer || next?.peer !== peer) return false;
+  return next.boot === '' || (next.boot === old.boot && next.untilMs === old.untilMs);
 }
 
 /** Whoever chooses the executable is root on every machine, so a role for the resource alone is not enough. */
@@ -175,7 +176,7 @@ export const maintenanceRules = (
         behalf?.type === 'user' &&
         behalf.action.resource === resource &&
         isAdministrator(behalf.user);
-      return isRequest || (resource === REBOOTS && isRebootFailure(record, writes))
+      return isRequest || (resource === REBOOTS && isRebootReport(record, writes))
         ? undefined
         : 'only a cluster administrator may upgrade or reboot machines';
     },

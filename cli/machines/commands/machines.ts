@@ -3,6 +3,7 @@
 import { checkDestinations, type Connections, withConnections } from '../ssh.ts';
 import { peerFlags, type Command, type Invocation } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
+import type { FlagDefinitions } from '../../shell/flags.ts';
 import { openSession, type Session } from '../../client/session.ts';
 import { parsePassedFlags } from '../service/service-flags.ts';
 import { removeMachines } from '../removing.ts';
@@ -21,8 +22,12 @@ function overSsh(
   work: (connections: Connections) => Promise<void>,
 ): Promise<void> {
   checkDestinations(args.positionals);
-  return withConnections(terminal, work);
+  return withConnections(terminal, work, args.text('identity-file'));
 }
+
+const keyFlag: FlagDefinitions = {
+  'identity-file': { short: 'i', value: 'FILE', help: 'the private key for SSH' },
+};
 
 const add: Command = {
   name: 'machines add',
@@ -34,6 +39,9 @@ const add: Command = {
       value: 'CA',
       help: 'get certificates from letsencrypt or this ACME directory, and accept its terms',
     },
+    ...keyFlag,
+    reconfigure: { help: 'give the flags after -- to members too, restarting one peer at a time' },
+    'skip-port-check': { help: 'do not try the ports of the machines first' },
     archive: {
       value: 'FILE',
       repeatable: true,
@@ -51,7 +59,8 @@ const add: Command = {
   examples: [
     'skein machines add root@m1 root@m2 root@m3',
     'skein machines add admin@m4 -- --label disk=ssd',
-    'skein machines add --zone london root@l1',
+    'skein machines add --reconfigure root@m1 -- --unset label',
+    'skein machines add --zone london -i key.pem ubuntu@l1',
     'skein machines add root@n1 root@n2 --restore s3://backups/skein',
   ],
   run: async (invocation) => {
@@ -61,6 +70,10 @@ const add: Command = {
     if (acme !== undefined && !/^(letsencrypt(-staging)?|https:\/\/\S+)$/.test(acme))
       throw wrongUsage(
         `--acme ${acme} is neither letsencrypt nor the https URL of an ACME directory.`,
+      );
+    if (args.isSet('reconfigure') === true && args.rest.length === 0)
+      throw wrongUsage(
+        '--reconfigure needs the flags to change after --, such as: -- --label disk=ssd',
       );
     if (passed.text('name') !== undefined && args.positionals.length > 1)
       throw wrongUsage('--name is for one machine.');
@@ -78,7 +91,10 @@ const add: Command = {
         zone: args.text('zone'),
         acme,
         archives: args.texts('archive'),
-        installFlags: args.rest,
+        passed,
+        reconfigures: args.isSet('reconfigure') === true,
+        checksPorts: args.isSet('skip-port-check') !== true,
+        isPeerNamed: (args.text('context') ?? args.text('peer')) !== undefined,
         kubeconfig:
           args.text('kubeconfig') ?? (terminal.environment['SKEIN_KUBECONFIG'] || undefined),
         openCluster: async () => (opened ??= await openSession({ text }, terminal)),
@@ -94,6 +110,7 @@ const remove: Command = {
   summary: 'Move the pods and volumes off machines, and remove Skein from them over SSH',
   usage: '[USER@]HOST…',
   flags: {
+    ...keyFlag,
     yes: { help: 'do not ask' },
     force: { help: 'also delete pods without a controller: nothing replaces them' },
   },

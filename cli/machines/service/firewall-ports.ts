@@ -1,18 +1,24 @@
-// Opens the peer's own ports in ufw or firewalld if the user agrees, and closes them again for the purge.
+// Opens the peer's own ports in ufw, firewalld or iptables if the user agrees, and closes them again for the purge.
 
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import { surveyOwnPorts } from '../../../actors/index.ts';
+import { existsSync, readFileSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { openingRemedy, surveyOwnPorts } from '../../../actors/index.ts';
 import type { HostOptions, PortOpening } from '../../../actors/index.ts';
-import { runProgram } from '../../../runtime/index.ts';
+import { runProgram, writeFileAtomicSync } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { agrees } from '../../shell/confirmation.ts';
 import { refused } from '../../shell/failure.ts';
 import { readRecord, updateRecord } from './installation-record.ts';
+import { insertions, isOpeningRule, openingRules, withRules } from './iptables-rules.ts';
 import { findProgram } from './machine-programs.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 
 /** An application profile keeps Skein's rules apart from the user's own rules for the same ports. */
 const UFW_PROFILE = '/etc/ufw/applications.d/skein';
+/** The files from which Debian's and Red Hat's services load the rules of each program at boot. */
+const SAVED_RULES: Readonly<Record<string, readonly string[]>> = {
+  iptables: ['/etc/iptables/rules.v4', '/etc/sysconfig/iptables'],
+  ip6tables: ['/etc/iptables/rules.v6', '/etc/sysconfig/ip6tables'],
+};
 const COMMAND_TIMEOUT_MS = 60_000;
 
 const run = (program: string, ...args: readonly string[]): Promise<Result<string>> =>
@@ -51,6 +57,39 @@ async function areOpenInFirewalld(ports: readonly string[]): Promise<boolean> {
   return true;
 }
 
+/** Saving all rules would also store those of Docker and of pods, so only Skein's lines change. */
+function saveRules(path: string, rules: readonly string[]): void {
+  const text = readFileSync(path, 'utf8');
+  const changed = withRules(text, rules);
+  if (changed !== text)
+    writeFileAtomicSync(realpathSync(path), changed, { mode: statSync(path).mode & 0o777 });
+}
+
+/** Resolves with whether the rules last beyond a reboot. */
+async function openInIptables(openings: readonly PortOpening[]): Promise<boolean> {
+  const rules = openingRules(openings);
+  for (const [program, paths] of Object.entries(SAVED_RULES)) {
+    const listed = await run(program, '-w', '-S', 'INPUT');
+    for (const words of listed.ok ? insertions(listed.value, rules) : [])
+      await mustRun(program, '-w', ...words);
+    for (const path of paths.filter((one) => existsSync(one))) saveRules(path, rules);
+  }
+  return SAVED_RULES['iptables']!.some((path) => existsSync(path));
+}
+
+async function closeInIptables(): Promise<readonly string[]> {
+  const failures: string[] = [];
+  for (const [program, paths] of Object.entries(SAVED_RULES)) {
+    const listed = await run(program, '-w', '-S', 'INPUT');
+    for (const rule of listed.ok ? listed.value.split('\n').filter(isOpeningRule) : []) {
+      const words = ['-D', ...rule.split(' ').slice(1)];
+      if (!(await run(program, '-w', ...words)).ok) failures.push([program, ...words].join(' '));
+    }
+    for (const path of paths.filter((one) => existsSync(one))) saveRules(path, []);
+  }
+  return failures;
+}
+
 /** Opens the ports if that `isRequested`, or if it `mayAsk` and the user agrees. Throws if the firewall refuses. */
 export async function offerToOpenPorts(
   terminal: Terminal,
@@ -58,24 +97,38 @@ export async function offerToOpenPorts(
   { isRequested, mayAsk }: { readonly isRequested: boolean; readonly mayAsk: boolean },
 ): Promise<void> {
   if (!isRequested && !mayAsk) return;
-  const { openings, overlay, isClosedByUfw } = await surveyOwnPorts(options);
+  const survey = await surveyOwnPorts(options);
+  const { openings, overlay } = survey;
   // The survey sees firewalld only through `nft`, which may not be installed yet.
-  const kind = (await run('firewall-cmd', '--state')).ok ? 'firewalld' : 'ufw';
-  if (kind === 'ufw' && isClosedByUfw === undefined) {
-    if (isRequested) terminal.out('No ports were opened: neither ufw nor firewalld is active.\n');
+  const kind = (await run('firewall-cmd', '--state')).ok ? 'firewalld' : survey.kind;
+  if (kind === undefined) {
+    if (isRequested) terminal.out('No ports were opened: no firewall denies by default.\n');
     return;
   }
-  const ports = [...openings, ...(kind === 'ufw' ? [] : overlay)].map(textOf);
-  const isClosed = kind === 'ufw' ? isClosedByUfw === true : !(await areOpenInFirewalld(ports));
+  if (kind === 'nftables') {
+    if (isRequested && survey.isClosed)
+      terminal.out(
+        `No ports were opened, because the rules of nftables are your own: ${openingRemedy({ firewall: { kind } }, openings)}.\n`,
+      );
+    return;
+  }
+  const ports = [...openings, ...(kind === 'firewalld' ? overlay : [])].map(textOf);
+  const isClosed = kind === 'firewalld' ? !(await areOpenInFirewalld(ports)) : survey.isClosed;
   const question = `${kind} blocks ports of Skein. Type yes to open ${ports.join(', ')} to all addresses: `;
   if (!isRequested && !(isClosed && (await agrees(terminal, question)))) return;
-  await (kind === 'ufw' ? openInUfw(ports) : openInFirewalld(ports));
+  if (kind === 'ufw') await openInUfw(ports);
+  if (kind === 'firewalld') await openInFirewalld(ports);
+  const isLasting = kind !== 'iptables' || (await openInIptables(openings));
   terminal.out(`Opened ${ports.join(', ')} in ${kind}\n`);
+  if (!isLasting)
+    terminal.out(
+      'These rules end with the next reboot, because there is no /etc/iptables/rules.v4. Add those of `iptables -S | grep skein-ports` to whatever loads your rules.\n',
+    );
 }
 
 /** Removes only what `offerToOpenPorts` added. Returns the commands that failed. */
 export async function closeOpenedPorts(): Promise<readonly string[]> {
-  const failures: string[] = [];
+  const failures = [...(await closeInIptables())];
   if (existsSync(UFW_PROFILE)) {
     if ((await run('ufw', 'delete', 'allow', 'skein')).ok) rmSync(UFW_PROFILE);
     else failures.push('ufw delete allow skein');

@@ -4,6 +4,7 @@ import { mkdirSync } from 'node:fs';
 import type { RestoringOptions } from '../../backups/restore-flags.ts';
 import {
   describeAddresses,
+  findEngine,
   inspectMachine,
   readStoredPeer,
   removePeerWork,
@@ -20,12 +21,14 @@ import { createJoinToken, probeNode, whyInUse, withOwnPeer } from './own-peer.ts
 import { changeService } from './service-change.ts';
 import { ENVIRONMENT_FILE, saveProxyVariables } from './service-environment.ts';
 import { STATIC_PODS } from './service-flags.ts';
+import { isActive, UNIT } from './systemd.ts';
 import { commandText } from './unit.ts';
 import { findingLine } from '../../health/diagnosis.ts';
 import { fillPendingClaims } from '../../backups/pending-claims.ts';
 
 const NO_PEER: StoredPeer = { id: undefined, choice: undefined, state: 'new' };
 const STATUS_HINT = '`systemctl status skein` and `journalctl -u skein` show the service.\n';
+const NEEDS_RESTART = 'The peer must restart to use the container engine: run `skein install`.\n';
 
 export interface InstallationRequest extends DataRequest {
   readonly options: RestoringOptions;
@@ -121,6 +124,16 @@ async function removeFormerPeer({ options, stored, formerPeer }: Installation): 
   await removePeerWork([formerPeer], { dataDirectory, socket: stored.choice?.socket, log });
 }
 
+/** After `--prepare` on a machine that has a peer, which keeps running. */
+async function checkRunningPeer(
+  terminal: Terminal,
+  { isService, stored: { membership, choice }, options }: Installation,
+): Promise<void> {
+  if (!isService || membership === undefined || membership.isWitness === true) return;
+  if (choice?.awaitsEngine === true && (await findEngine()).ok) terminal.out(NEEDS_RESTART);
+  else if (await isActive(UNIT)) await probeNode(membership.name, options.dataDirectory, terminal);
+}
+
 export async function install(
   terminal: Terminal,
   request: InstallationRequest,
@@ -132,7 +145,7 @@ export async function install(
   // Throws for a wrong --internal-ip.
   await describeAddresses(options);
   await prepareMachine(terminal, installation);
-  if (request.onlyPrepares) return;
+  if (request.onlyPrepares) return checkRunningPeer(terminal, installation);
   const whileStopped = (): Promise<void> => removeFormerPeer(installation);
   const { ready, aside } = await changeService({ options, flags, replacesData, whileStopped });
 

@@ -22,7 +22,7 @@ const installFlags: FlagDefinitions = {
   yes: {
     help: 'do not ask before --restore, or before replacing a peer without data',
   },
-  'open-firewall': { help: 'open the peer’s ports in ufw or firewalld without asking' },
+  'open-firewall': { help: 'open the peer’s ports in ufw, firewalld or iptables without asking' },
   prepare: { help: 'only install the packages and the container engine, as for a machine image' },
   unset: { value: 'FLAG', repeatable: true, help: 'remove a flag that the service has' },
 };
@@ -42,8 +42,11 @@ const parseInstallFlags = (words: readonly string[]): Arguments =>
 export const parseUnitFlags = (unit: string | undefined): Arguments =>
   parseInstallFlags(unitFlags(unit ?? ''));
 
+const unsetNames = (args: Arguments): readonly string[] =>
+  args.texts('unset').map((name) => name.replace(/^--/, ''));
+
 /** A command that installs other machines sets these itself. */
-const RESERVED = ['join', 'token', 'token-file', 'zone', 'restore', 'prepare'];
+const RESERVED = ['join', 'token', 'token-file', 'zone', 'prepare', ...Object.keys(restoreFlags)];
 
 /** The flags after `--`, which `command` passes to `skein install` on other machines. Throws a usage error. */
 export function parsePassedFlags(
@@ -52,7 +55,8 @@ export function parsePassedFlags(
 ): Arguments {
   const passed = parseInstallFlags(words);
   const reserved = [...RESERVED, ...alsoReserved].find((flag) => passed.isSet(flag) !== undefined);
-  const wrong = reserved ?? passed.positionals[0];
+  const unknown = unsetNames(passed).find((name) => !LASTING.includes(name));
+  const wrong = reserved ?? passed.positionals[0] ?? (unknown && `--unset ${unknown}`);
   if (wrong === undefined) return passed;
   throw wrongUsage(`After --, give only flags for the service, not ${wrong}.`);
 }
@@ -89,7 +93,7 @@ const PATHS = [
  */
 export function mergeFlags(previous: Arguments, given: Arguments, isMember: boolean): Arguments {
   const isGiven = (name: string): boolean => given.isSet(name) !== undefined;
-  const unset = given.texts('unset').map((name) => name.replace(/^--/, ''));
+  const unset = unsetNames(given);
   for (const name of unset) {
     if (isGiven(name)) throw wrongUsage(`Give --${name} or --unset ${name}, not both.`);
     if (!LASTING.includes(name) || previous.isSet(name) === undefined) {
@@ -126,6 +130,27 @@ export function serviceChanges(previous: Arguments | undefined, merged: Argument
   };
 }
 
+function flagWords(args: Arguments, name: string, directory: string): readonly string[] {
+  if (installFlags[name]!.value === undefined)
+    return args.isSet(name) === true ? [`--${name}`] : [];
+  const isPath = (text: string): boolean => PATHS.includes(name) && text !== '-';
+  return args
+    .texts(name)
+    .map((text) => `--${name}=${isPath(text) ? resolve(directory, text) : text}`);
+}
+
+/** The words with which `skein install` gives a service the passed flags. None if it has them, so that it can be repeated. */
+export function flagChanges(unit: string | undefined, passed: Arguments): readonly string[] {
+  const previous = parseUnitFlags(unit);
+  const changed = LASTING.filter((name) => passed.isSet(name) !== undefined).flatMap((name) => {
+    const words = flagWords(passed, name, '/');
+    if (words.join('\n') === flagWords(previous, name, '/').join('\n')) return [];
+    return words.length === 0 ? [`--${name}=false`] : words;
+  });
+  const removed = unsetNames(passed).filter((name) => previous.isSet(name) !== undefined);
+  return [...changed, ...removed.map((name) => `--unset=${name}`)];
+}
+
 /** The flags for every start. They name all directories explicitly, so that the systemd unit documents them. */
 export function lastingFlags(args: Arguments, directory: string, data: string): readonly string[] {
   const hasNode = args.isSet('witness') !== true;
@@ -134,12 +159,6 @@ export function lastingFlags(args: Arguments, directory: string, data: string): 
     ...(hasNode && { 'static-pods': STATIC_PODS, 'device-drivers': DEVICE_DRIVERS }),
   };
   const unset = Object.entries(defaults).filter(([name]) => args.isSet(name) === undefined);
-  const given = LASTING.flatMap((name) => {
-    if (hostFlags[name]!.value === undefined) return args.isSet(name) === true ? [`--${name}`] : [];
-    const isPath = (text: string): boolean => PATHS.includes(name) && text !== '-';
-    return args
-      .texts(name)
-      .map((text) => `--${name}=${isPath(text) ? resolve(directory, text) : text}`);
-  });
+  const given = LASTING.flatMap((name) => flagWords(args, name, directory));
   return [...unset.map(([name, path]) => `--${name}=${path}`), ...given];
 }

@@ -1,7 +1,6 @@
 // The commands that open ports, for the firewall that a machine has.
 
 import { groupBy } from '../../../../runtime/index.ts';
-import type { MachineSurvey } from '../machine-survey.ts';
 
 /** A port, or a range such as `7480-7482`. */
 export interface PortOpening {
@@ -25,7 +24,7 @@ export const openingsOf = (
 ];
 
 export function openingRemedy(
-  machine: MachineSurvey | undefined,
+  machine: { readonly firewall?: { readonly kind?: string | undefined } | undefined } | undefined,
   openings: readonly PortOpening[],
 ): string {
   const each = (text: (ports: readonly string[], protocol: string) => string): readonly string[] =>

@@ -46,8 +46,10 @@ export interface InstalledMachine {
   readonly supervisor: Supervisor;
   boots: number;
   isOn: boolean;
-  /** Whether systemd refuses to reboot, as with an inhibitor lock. */
+  /** Whether systemd refuses to reboot. */
   refusesReboots: boolean;
+  /** The program that inhibits a shutdown. */
+  inhibitor?: string | undefined;
   /** Whether copies to its volumes fail for lack of space. */
   isFull: boolean;
   /** The reboots that its peer has begun. */
@@ -154,9 +156,10 @@ export function createInstalledMachines(
     blobs: of(member).releases,
     ...of(member).supervisor,
     readExecutable: () => undefined,
+    shutdownInhibitor: async () => of(member).inhibitor,
     reboot: async () =>
       of(member).refusesReboots
-        ? failed(new SkeinError('forbidden', 'Operation inhibited'))
+        ? failed(new SkeinError('forbidden', 'Access denied'))
         : ok(clusterOf(member).simulation.schedule(0, () => void reboot(member))),
   });
 

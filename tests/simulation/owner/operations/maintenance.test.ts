@@ -69,6 +69,25 @@ describe('a maintenance', () => {
       await site.database.expectWriting();
     }));
 
+  it('waits with a reboot while apt inhibits the shutdown, and only as long as the command', () =>
+    runOnSite({ aws: 3 }, async (site) => {
+      const { skein, skeinFails, world, machines } = site;
+      const node = await deployed(site);
+      const machine = machines.of(site.member(node));
+      const before = bootsOf(site);
+      machine.inhibitor = 'APT';
+      assert.match(await skeinFails(`machines reboot ${node} --timeout 40s`), /inhibited by APT/);
+      machine.inhibitor = undefined;
+      await world.sleep(30);
+      assert.deepEqual(bootsOf(site), before);
+      machine.inhibitor = 'APT';
+      // Longer than one request lasts.
+      world.spawn(world.sleep(330).then(() => void (machine.inhibitor = undefined)));
+      assert.match(await skein(`machines reboot ${node}`), /inhibited by APT/);
+      assert.notDeepEqual(bootsOf(site), before);
+      await site.database.expectWriting();
+    }));
+
   it('keeps the cordon that a user had set before a reboot', () =>
     runOnSite({ aws: 2 }, async ({ skein, world }) => {
       const node = world.machines[1]!.member.name;

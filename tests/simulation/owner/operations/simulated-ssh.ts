@@ -3,6 +3,7 @@
 
 import { FOUNDER_MARK } from '../../../../cli/machines/service/service-program.ts';
 import { OWN_SKEIN } from '../../../../cli/machines/inspection.ts';
+import { PORT_CHECK_UNIT } from '../../../../cli/machines/port-probes.ts';
 import type { Connections, Remote } from '../../../../cli/machines/ssh.ts';
 import { refused, unreachablePeer } from '../../../../cli/shell/failure.ts';
 import type { Laptop } from '../laptop.ts';
@@ -75,7 +76,13 @@ export function createSimulatedSsh(
         return runSkein(machine, script.slice(OWN_SKEIN.length + 1));
       if (script.includes('ExecMainStatus'))
         return machine.member.standing === 'gone' ? 'left' : '';
-      if (script.includes('/dev/tcp/')) return addressedIn(script)?.member.life ? 'open' : '';
+      // A simulated machine has no systemd that could listen in place of a peer.
+      if (script.includes(PORT_CHECK_UNIT) || script.includes('firewall-cmd')) return '';
+      if (script.includes('/dev/tcp/'))
+        return script
+          .split('\n')
+          .flatMap((job, index) => (addressedIn(job)?.member.life ? `reached ${index}` : []))
+          .join('\n');
       if (script.endsWith(FOUNDER_MARK)) {
         const [, zone] = /^echo '?([\w-]+)/.exec(script) ?? [];
         if (zone === undefined) founderMarks.delete(machine);
@@ -96,9 +103,9 @@ export function createSimulatedSsh(
       const machine = named(destination);
       if (machine === undefined) throw unreachablePeer(`Could not resolve hostname ${destination}`);
       checkOn(machine);
-      // Without a host, the command looks up no address.
-      return { destination, host: undefined, localAddress: '', run: runOn(machine) };
+      return { destination, reachedAt: undefined, localAddress: '', run: runOn(machine) };
     },
+    reaches: async () => true,
     close: async () => undefined,
     isPurged: (machine) => purged.has(machine),
   };
