@@ -20,12 +20,12 @@ export async function inspectAll(
   { connect }: Connections,
   terminal: Terminal,
 ): Promise<readonly Inspected[]> {
-  const failures: CommandFailure[] = [];
+  const failures = new Map<string, CommandFailure>();
   const noting =
     (destination: string) =>
     (error: unknown): readonly never[] => {
       const { exitCode, message } = asFailure(error);
-      failures.push(new CommandFailure(exitCode, `${destination}: ${message}`));
+      failures.set(destination, new CommandFailure(exitCode, `${destination}: ${message}`));
       return [];
     };
   // The prompts of several connections would mix.
@@ -37,9 +37,10 @@ export async function inspectAll(
   const machines = await mapConcurrently(remotes.flat(), CONCURRENCY, (remote) =>
     inspect(remote).then((machine) => [machine], noting(remote.destination)),
   );
-  if (failures.length === 0) return machines.flat();
-  throw new CommandFailure(
-    failures[0]!.exitCode,
-    ['Nothing was changed.', ...failures.map(({ message }) => message)].join('\n'),
-  );
+  const failed = destinations.flatMap((destination) => failures.get(destination) ?? []);
+  if (failed[0] === undefined) return machines.flat();
+  // Advice that several machines share stands once, at the end.
+  const lines = failed.flatMap(({ message }) => message.split('\n'));
+  const distinct = lines.filter((line, index) => lines.lastIndexOf(line) === index);
+  throw new CommandFailure(failed[0].exitCode, ['Nothing was changed.', ...distinct].join('\n'));
 }

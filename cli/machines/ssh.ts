@@ -138,7 +138,7 @@ export function loginFailure(destination: string, { code, stdout, stderr }: Exit
       stderr: `This machine accepts the user ${user}: name it as ${user}@${host}.`,
     };
   const advice = stderr.includes('Permission denied')
-    ? `Name the user of the machine's image, as in ubuntu@${host}, and the key with -i FILE.`
+    ? "Name the user of the machine's image, as in ubuntu@HOST, and the key with -i FILE."
     : '';
   return {
     code,
