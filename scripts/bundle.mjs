@@ -333,6 +333,18 @@ writeFileSync(join(dashboard, 'page.html'), html.replace('</head>', `${preloads.
 const { DEFINITIONS } = await import('../dist/actors/kinds/schema/schema.generated.js');
 writeFileSync(join(outdir, 'descriptions.json'), formatDescriptions(Object.keys(DEFINITIONS)));
 
+// The files that the single executable contains: all programs, the files that they read, and this list.
+copyFileSync(join('scripts', 'single-file.cjs'), join(outdir, 'single-file.cjs'));
+const embedded = [
+  ...readdirSync(outdir).filter((name) => /\.(c?js|script)$/.test(name)),
+  ...readdirSync(dashboard).map((name) => `dashboard/${name}`),
+  'descriptions.json',
+  'embedded-files.json',
+]
+  .map((name) => `dist/program/${name}`)
+  .concat('package.json', 'examples/hello.yaml', 'examples/skein.service');
+writeFileSync(join(outdir, 'embedded-files.json'), JSON.stringify(embedded.sort()));
+
 const inputs = { ...ofProgram, ...ofLibraries, ...ofPage.inputs, [DESCRIPTIONS_PACKAGE]: {} };
 const bundled = findBundledPackages(inputs);
 writeFileSync(join(outdir, 'licences.txt'), licencesOf(bundled));

@@ -14,7 +14,7 @@ packages=(
   # systemd, other kernels and volumes
   systemd dbus user-mode-linux drbd-utils btrfs-progs rsync attr
   # programs to compare with, and clients
-  etcd-server chromium unzip netcat-openbsd wget
+  etcd-server chromium unzip netcat-openbsd wget zsh
   # services outside the cluster
   tinyproxy-bin prometheus-alertmanager
   # public DNS

@@ -65,6 +65,11 @@ function isBundled() {
   return isSameNode && inputs.every((path) => writtenMs(path) < bundledMs);
 }
 
+if (process.platform === 'win32') {
+  stop(
+    'this needs Linux or macOS. On Windows, clone Skein in WSL, and run this command there: `wsl --install` sets WSL up.',
+  );
+}
 if (major < 20 || (major === 20 && minor < 19)) {
   stop(`Node ${process.versions.node} is too old; Skein needs Node 20.19 or newer.`);
 }

@@ -1,5 +1,7 @@
 // Reads the shared libraries that an ELF executable needs (DT_NEEDED). Unlike `ldd`, it works for any processor.
 
+import { segmentsOf } from '../dist/cli/machines/executable/elf.js';
+
 /** glibc, libgcc and libstdc++: apt itself needs them, so every Debian has them. */
 const MINIMAL_SYSTEM = /^(ld-linux-[\w-]+|lib(c|m|dl|pthread|rt|gcc_s|stdc\+\+))\.so\.\d+$/;
 
@@ -12,15 +14,7 @@ const DT_STRTAB = 5;
 /** @param {Buffer} elf 64-bit and little-endian @returns {string[]} */
 function neededLibraries(elf) {
   const u64 = (at) => Number(elf.readBigUInt64LE(at));
-  const segments = Array.from({ length: elf.readUInt16LE(0x38) }, (_, index) => {
-    const at = u64(0x20) + index * elf.readUInt16LE(0x36);
-    return {
-      type: elf.readUInt32LE(at),
-      offset: u64(at + 8),
-      address: u64(at + 16),
-      size: u64(at + 32),
-    };
-  });
+  const segments = segmentsOf(elf);
   const dynamic = segments.find(({ type }) => type === PT_DYNAMIC);
   const entries = [];
   for (let at = dynamic.offset; u64(at) !== DT_NULL; at += 16) {
@@ -28,7 +22,7 @@ function neededLibraries(elf) {
   }
   const table = entries.find(({ tag }) => tag === DT_STRTAB).value;
   const loaded = segments.find(
-    ({ type, address, size }) => type === PT_LOAD && address <= table && table < address + size,
+    ({ type, address, fileBytes }) => type === PT_LOAD && address <= table && table < address + fileBytes,
   );
   return entries
     .filter(({ tag }) => tag === DT_NEEDED)

@@ -5,7 +5,7 @@ import { delimiter, dirname } from 'node:path';
 import { run } from './commands.mjs';
 import { localEmbeddedNode } from './embedded-node.mjs';
 
-const node = localEmbeddedNode();
+const node = await localEmbeddedNode();
 const [command, ...args] = process.argv.slice(2);
 const env = { ...process.env, PATH: `${dirname(node)}${delimiter}${process.env.PATH}` };
 console.error(`Using Node ${run(node, ['--version']).trim()}`);

@@ -1,4 +1,4 @@
-// Reads the executables that are sent to machines: from release archives, or this program itself.
+// The executables that are sent to machines: from release archives, or made of this program.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
@@ -8,15 +8,19 @@ import { promisify } from 'node:util';
 import { gunzip, gzip } from 'node:zlib';
 import { refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import { checkedArchive } from '../storage/tar-entries.ts';
+import { assertNotWindows } from '../shell/windows.ts';
+import { userCache } from '../start/machine-caches.ts';
 import { VERSION } from '../version.ts';
+import { architectureOf } from './executable/elf.ts';
+import { fetchLinuxNode } from './executable/linux-node.ts';
+import { assembleExecutable } from './executable/single-executable.ts';
+import { findMember } from './executable/tar-member.ts';
 
-const BLOCK_BYTES = 512;
-/** By the field `e_machine` of an ELF header. */
-const ARCHITECTURES: ReadonlyMap<number, string> = new Map([
-  [62, 'x64'],
-  [183, 'arm64'],
-]);
+/** In an archive. The folder's name has the version. */
+const EXECUTABLE = /^(?:\.\/)?skein-([^/]+)\/skein$/;
+
+const archiveName = (version: string, architecture: string): string =>
+  `skein-${version}-linux-${architecture}.tar.gz`;
 
 export interface Release {
   readonly version: string;
@@ -32,8 +36,7 @@ export const digestOf = (bytes: Uint8Array): string =>
   `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 
 async function releaseOf(executable: Buffer, version: string, shown: string): Promise<Release> {
-  const isElf = executable.length > 20 && executable.toString('latin1', 0, 4) === '\x7fELF';
-  const architecture = isElf ? ARCHITECTURES.get(executable.readUInt16LE(18)) : undefined;
+  const architecture = architectureOf(executable);
   if (architecture === undefined)
     throw refused(`${shown} has no Linux executable for x64 or arm64.`);
   const compressed = await promisify(gzip)(executable, { level: 1 });
@@ -42,28 +45,15 @@ async function releaseOf(executable: Buffer, version: string, shown: string): Pr
 
 export async function readArchive(path: string): Promise<Release> {
   const notRelease = (why: string): Error =>
-    refused(`${path} is not a release archive such as skein-${VERSION}-linux-x64.tar.gz: ${why}.`);
+    refused(`${path} is not a release archive such as ${archiveName(VERSION, 'x64')}: ${why}.`);
   if (!existsSync(path)) throw refused(`${path} does not exist.`);
   if (statSync(path).isDirectory()) throw notRelease('it is a folder');
   const tar = await promisify(gunzip)(readFileSync(path)).catch((error: Error) =>
     Promise.reject(notRelease(error.message)),
   );
-  let offset = 0;
-  let found: { readonly version: string; readonly start: number; readonly end: number } | undefined;
-  // An entry is reported during the block that ends its header.
-  async function* blocks(): AsyncGenerator<Uint8Array> {
-    while (offset < tar.length) {
-      offset += BLOCK_BYTES;
-      yield tar.subarray(offset - BLOCK_BYTES, offset);
-    }
-  }
-  const read = checkedArchive(blocks(), path, ({ name, sizeBytes }) => {
-    const version = /^(?:\.\/)?skein-([^/]+)\/skein$/.exec(name)?.[1];
-    if (version !== undefined) found = { version, start: offset, end: offset + sizeBytes };
-  });
-  while (found === undefined && (await read.next()).done !== true);
-  if (found === undefined || found.end > tar.length) throw notRelease('it has no executable');
-  return releaseOf(tar.subarray(found.start, found.end), found.version, path);
+  const member = await findMember(tar, EXECUTABLE, path);
+  if (member === undefined) throw notRelease('it has no executable');
+  return releaseOf(member.content, EXECUTABLE.exec(member.name)![1]!, path);
 }
 
 /** Throws unless the archives are of one version, and each for another architecture. */
@@ -83,10 +73,26 @@ export async function readArchives(
 
 /** Where an archive of this version may be: here, beside this program, or in the clone that it was built in. */
 function usualArchive(architecture: string, { directory }: Terminal): string | undefined {
-  const program = dirname(isSea() ? process.execPath : process.argv[1]!);
-  return [directory, program, join(program, '..', 'release')]
-    .map((folder) => join(folder, `skein-${VERSION}-linux-${architecture}.tar.gz`))
-    .find((path) => existsSync(path));
+  const program = isSea() ? process.execPath : process.argv[1]!;
+  const name = archiveName(VERSION, architecture);
+  const packaged = join(dirname(program), '..', 'release', name);
+  // A clone that was built again has the same version, but is another program.
+  const isCurrent = existsSync(packaged) && statSync(packaged).mtimeMs >= statSync(program).mtimeMs;
+  return [join(directory, name), join(dirname(program), name), ...(isCurrent ? [packaged] : [])].find(
+    (path) => existsSync(path),
+  );
+}
+
+async function assembleRelease(architecture: string, terminal: Terminal): Promise<Release> {
+  assertNotWindows('Without --archive, this command');
+  const cache = userCache(terminal.environment, terminal.home);
+  const node = await fetchLinuxNode(architecture, cache, terminal).catch((error: Error) => {
+    if (terminal.interrupted.aborted) throw error;
+    throw refused(
+      `Cannot make the executable for ${architecture}, because ${error.message}\nNothing was changed. Try again, or name ${archiveName(VERSION, architecture)} with --archive.`,
+    );
+  });
+  return releaseOf(assembleExecutable(node.executable), VERSION, "Node's package");
 }
 
 /** Returns the function that finds the release for an architecture, and reads each only once. */
@@ -96,15 +102,16 @@ export function releaseFinder(
 ): (architecture: string) => Promise<Release> {
   const read = new Map(given.map((one) => [one.architecture, Promise.resolve(one)]));
   const find = async (architecture: string): Promise<Release> => {
-    if (given.length === 0) {
-      if (isSea() && process.platform === 'linux' && process.arch === architecture)
-        return releaseOf(readFileSync(process.execPath), VERSION, process.execPath);
-      const archive = usualArchive(architecture, terminal);
-      if (archive !== undefined) return readArchive(archive);
-    }
-    throw refused(
-      `There is no release for ${architecture}: name skein-${given[0]?.version ?? VERSION}-linux-${architecture}.tar.gz with --archive.`,
-    );
+    if (given[0] !== undefined)
+      throw refused(
+        `There is no release for ${architecture}: name ${archiveName(given[0].version, architecture)} with --archive.`,
+      );
+    if (isSea() && process.platform === 'linux' && process.arch === architecture)
+      return releaseOf(readFileSync(process.execPath), VERSION, process.execPath);
+    const archive = usualArchive(architecture, terminal);
+    if (archive === undefined) return assembleRelease(architecture, terminal);
+    terminal.err(`Using ${archive}\n`);
+    return readArchive(archive);
   };
   return (architecture) => {
     if (!read.has(architecture)) read.set(architecture, find(architecture));

@@ -7,6 +7,7 @@ import { portsOf, type CommandPorts } from '../client/command-ports.ts';
 import { askHidden } from '../shell/confirmation.ts';
 import { refused, unreachablePeer, wrongUsage } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
+import { assertNotWindows } from '../shell/windows.ts';
 
 /** The exit code with which `ssh` reports an error of its own. */
 const SSH_FAILED = 255;
@@ -117,6 +118,7 @@ function outputOf({ code, stdout, stderr }: Exit): string {
 }
 
 function openSshConnections(terminal: Terminal): Connections {
+  assertNotWindows('Reaching machines over SSH');
   // The path of a socket may have about 100 characters, and the temporary directory of macOS takes half of that.
   const sockets = mkdtempSync('/tmp/skein-ssh-');
   const options = [

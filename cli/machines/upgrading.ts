@@ -11,7 +11,10 @@ import type { Client } from '../client/client.ts';
 import { CommandFailure, refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { upgradeOverSsh } from './upgrading-over-ssh.ts';
-import { digestOf, type Release } from './releases.ts';
+import { digestOf, releaseFinder, type Release } from './releases.ts';
+import { apiSponsor } from './sponsor.ts';
+import { checkNoDowngrade, neededArchitectures } from './upgrade-needs.ts';
+import { VERSION } from '../version.ts';
 import { CURRENT_ROLLOUT } from '../client/api/machine-resources.ts';
 import type { OperationContext, Session } from '../client/session.ts';
 import { rolloutText, upgradeText } from './upgrade-text.ts';
@@ -25,7 +28,7 @@ const UPLOAD_TIMEOUT_MS = 300_000;
 const ROLLOUT_INTERVAL_MS = 1_000;
 
 export interface UpgradeOptions {
-  /** One for each architecture, all of one version. */
+  /** One for each architecture, all of one version. Without any, the zones get this program. */
   readonly releases: readonly Release[];
   /** The destination, with `{name}` or `{address}`. With it, all zones are upgraded over SSH. */
   readonly sshPattern: string | undefined;
@@ -160,12 +163,28 @@ async function upgradesItself(client: Client): Promise<boolean> {
   return upgrade !== undefined && upgrade.status.level >= MAINTENANCE_LEVEL;
 }
 
+/** This program, for each architecture that the zones have. */
+async function ownReleases(
+  zones: readonly ZoneClient[],
+  terminal: Terminal,
+): Promise<readonly Release[]> {
+  const architectures = new Set<string>();
+  for (const { client } of zones) {
+    const [peers, nodes] = await throughOutage(client, terminal.interrupted, () =>
+      Promise.all([apiSponsor(client).members(), client.api.nodes.list()]),
+    );
+    checkNoDowngrade(VERSION, peers);
+    for (const architecture of neededArchitectures(peers, nodes)) architectures.add(architecture);
+  }
+  return Promise.all([...architectures].toSorted().map(releaseFinder([], terminal)));
+}
+
 export async function applyUpgrade(
   session: Session,
   terminal: Terminal,
   options: UpgradeOptions,
 ): Promise<void> {
-  const { releases, sshPattern } = options;
+  const { sshPattern } = options;
   // No zone is changed unless all can be reached.
   const zones = (session.parts ?? [{ zone: '', client: session.client }]).map(
     ({ zone, client }): ZoneClient => {
@@ -187,10 +206,12 @@ export async function applyUpgrade(
     await warnOfTunnels(client, terminal);
     (hasRollouts ? byRollout : overSsh).push({ zone, client });
   }
+  const releases =
+    options.releases.length > 0 ? options.releases : await ownReleases(zones, terminal);
   for (const { zone, client } of overSsh) {
     if (zones.length > 1) terminal.err(`Zone ${zone}\n`);
     await upgradeOverSsh({ client, terminal }, releases, sshPattern ?? 'root@{address}');
     terminal.out(upgradeText(await readUpgrade(client)));
   }
-  if (byRollout.length > 0) await upgradeByRollouts(byRollout, terminal, options);
+  if (byRollout.length > 0) await upgradeByRollouts(byRollout, terminal, { ...options, releases });
 }

@@ -5,8 +5,9 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { getRawAsset, isSea } from 'node:sea';
 import { fileURLToPath } from 'node:url';
+import { cachedDataVersionTag, setFlagsFromString } from 'node:v8';
 import { Script } from 'node:vm';
-import { cacheOf, codeIn } from './code-cache.ts';
+import { cacheOf, codeIn, variantOf, type Origin } from './code-cache.ts';
 import { withDefaultHeapFlags } from './heap-flags.ts';
 
 export interface Scripts {
@@ -19,9 +20,21 @@ export interface Scripts {
 export interface Loaded {
   readonly exports: object;
   readonly isFromCache: boolean;
-  /** The content for the file `NAME.cache`: all code of the script that was compiled so far. */
-  readonly cache: () => Buffer;
 }
+
+/** Where the V8 code caches are. The variant identifies a script's text, and the Node and flags that compile it. */
+export interface CodeCaches {
+  /** May throw if there is none. */
+  readonly read: (name: string, variant: string) => Buffer | undefined;
+  /** Gets each cache that was missing or damaged. */
+  readonly write?: (name: string, variant: string, cache: Buffer) => void;
+}
+
+/** The exports of the script `skein`: each runs a part of the program. */
+type Parts = Readonly<Record<'commands' | 'actors', () => unknown>>;
+
+/** A short command runs most of the code in these scripts, so their caches get all functions. */
+const COMPILED_EAGERLY: ReadonlySet<string> = new Set(['client', 'js-yaml']);
 
 /** A script requires another by this prefix and its name. */
 const SIBLING = 'script:';
@@ -29,7 +42,7 @@ const SIBLING = 'script:';
 const NODE = JSON.stringify([process.version, process.arch, process.versions.v8, process.config]);
 
 /** `NAME.script` in the folder is a function of `module`, `require` and its own URL (scripts/bundle.mjs). */
-export function openScripts(folder: URL): Scripts {
+export function openScripts(folder: URL, caches: CodeCaches | undefined): Scripts {
   const loaded = new Map<string, Loaded>();
   const ofNode = createRequire(folder);
   const require = (name: string): unknown =>
@@ -39,22 +52,26 @@ export function openScripts(folder: URL): Scripts {
 
   const load = (name: string): Loaded => {
     const url = new URL(`${name}.script`, folder);
-    const source = bytesOf(folder, `${name}.script`);
-    const cachedData = cachedCode(folder, name, source);
-    const script = withDefaultHeapFlags(
-      () =>
-        new Script(source.toString('latin1'), {
-          filename: fileURLToPath(url),
-          ...(cachedData !== undefined && { cachedData }),
-        }),
-    );
+    const origin = { node: NODE, source: bytesOf(folder, `${name}.script`) };
+    const variant = variantOf(origin, withDefaultHeapFlags(cachedDataVersionTag));
+    const cachedData = cachedCode(() => caches?.read(name, variant), origin);
+    const write = cachedData === undefined ? caches?.write : undefined;
+    const compile = (): Script =>
+      new Script(origin.source.toString('latin1'), {
+        filename: fileURLToPath(url),
+        ...(cachedData !== undefined && { cachedData }),
+      });
+    const isEager = write !== undefined && COMPILED_EAGERLY.has(name);
+    const script = withDefaultHeapFlags(isEager ? () => eagerly(compile) : compile);
     const module = { exports: {} };
     (script.runInThisContext() as (...given: unknown[]) => void)(module, require, url.href);
-    return {
-      exports: module.exports,
-      isFromCache: script.cachedDataRejected === false,
-      cache: cacheMaker(folder, name, script),
-    };
+    if (write !== undefined) {
+      // A cache has only the code that was compiled so far.
+      if (name === 'skein') loadParts(module.exports as Parts);
+      const code = withDefaultHeapFlags(() => script.createCachedData());
+      write(name, variant, cacheOf(origin, code));
+    }
+    return { exports: module.exports, isFromCache: script.cachedDataRejected === false };
   };
   const exportsOf = (name: string): object => {
     if (!loaded.has(name)) loaded.set(name, load(name));
@@ -68,18 +85,29 @@ const bytesOf = (folder: URL, file: string): Buffer =>
     ? Buffer.from(getRawAsset(`dist/program/${file}`) as ArrayBuffer)
     : readFileSync(new URL(file, folder));
 
-function cachedCode(folder: URL, name: string, source: Buffer): Buffer | undefined {
+function cachedCode(read: () => Buffer | undefined, origin: Origin): Buffer | undefined {
   try {
-    return codeIn(bytesOf(folder, `${name}.cache`), { node: NODE, source });
+    const cache = read();
+    return cache && codeIn(cache, origin);
   } catch {
     // Without the code cache, the start only takes longer.
     return undefined;
   }
 }
 
-/** Reads the script's source again when needed, so that a running peer does not keep a second copy in memory. */
-const cacheMaker = (folder: URL, name: string, script: Script) => (): Buffer =>
-  cacheOf({ node: NODE, source: bytesOf(folder, `${name}.script`) }, script.createCachedData());
+function eagerly(compile: () => Script): Script {
+  setFlagsFromString('--no-lazy');
+  try {
+    return compile();
+  } finally {
+    setFlagsFromString('--lazy');
+  }
+}
+
+function loadParts({ commands, actors }: Parts): void {
+  commands();
+  actors();
+}
 
 /** A proxy for the exports of a library, which loads the library when one of them is first used. */
 const onFirstUse = (exports: () => object): object =>

@@ -83,7 +83,7 @@ export async function releasedProgram(version: ReleasedVersion): Promise<string>
   return join(home, 'node_modules/skein/dist/program/skein.js');
 }
 
-/** The path of a release's archive for x64, made by the packaging script of its own commit. */
+/** The path of a release's archive for x64, made by the packaging script of its own commit, which needs postject. */
 export async function releasedArchive(version: Exclude<ReleasedVersion, '0.1.0'>): Promise<string> {
   const name = `skein-${version}-linux-x64.tar.gz`;
   const program = await releasedProgram(version);

@@ -7,6 +7,7 @@ import { wrongUsage } from '../../shell/failure.ts';
 import { runDemo } from '../demo/demo.ts';
 import { pinnedPort } from '../demo/ports.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
+import { assertNotWindows } from '../../shell/windows.ts';
 
 export const demoCommand: Command = {
   name: 'demo',
@@ -22,6 +23,7 @@ export const demoCommand: Command = {
   outputPolicy: 'ignore',
   examples: ['npm start', 'npm start -- --api-port 8443', 'npm start -- --zones 3'],
   run: ({ args, terminal }) => {
+    assertNotWindows('The demo');
     expectNoArguments(args, 'This command takes only flags.');
     const zones = args.text('zones');
     if (zones !== undefined && zones !== '3') {

@@ -9,6 +9,7 @@ import { hostFlags, hostOptions } from '../host/host-flags.ts';
 import { restoreFlags, withRestoration } from '../../backups/restore-flags.ts';
 import { SERVICE_VARIABLE } from '../service/unit.ts';
 import { runPeer } from '../host/foreground-peer.ts';
+import { assertNotWindows } from '../../shell/windows.ts';
 
 const LEVELS = ['debug', 'info', 'warn', 'error'] as const;
 
@@ -20,6 +21,7 @@ function logLevel({ args }: Invocation): LogLevel {
 }
 
 async function host(invocation: Invocation, address: string | undefined): Promise<number> {
+  assertNotWindows('A peer');
   const { terminal } = invocation;
   const log = createStreamLogger({
     stream: terminal.errStream,

@@ -15,9 +15,14 @@ import { onlyArgument } from '../../shell/argument-checks.ts';
 
 const apply: Command = {
   name: 'upgrade apply',
-  summary: 'Install a release on all peers in turn, and roll back a machine on which it fails',
-  usage: 'ARCHIVE…',
+  summary: 'Install this version on all peers in turn, and roll back a machine on which it fails',
+  usage: '[ARCHIVE…]',
   flags: {
+    archive: {
+      value: 'FILE',
+      repeatable: true,
+      help: 'a release archive for each architecture, like ARCHIVE (default: this program)',
+    },
     ssh: {
       value: 'PATTERN',
       help: 'use SSH, with {name} or {address} (default before 0.4.0: root@{address})',
@@ -25,17 +30,16 @@ const apply: Command = {
   },
   asksPeer: true,
   examples: [
-    'skein upgrade apply skein-0.5.0-linux-x64.tar.gz',
-    'skein upgrade apply skein-0.5.0-linux-*.tar.gz --zone all',
-    "skein upgrade apply skein-0.5.0-linux-x64.tar.gz --ssh 'admin@{name}'",
+    'skein upgrade apply',
+    'skein upgrade apply --zone all',
+    'skein upgrade apply skein-0.5.0-linux-x64.tar.gz skein-0.5.0-linux-arm64.tar.gz',
+    "skein upgrade apply --ssh 'admin@{name}'",
   ],
   run: async ({ args, terminal, session, report }) => {
-    if (args.positionals.length === 0)
-      throw wrongUsage('Name a release archive for each architecture.');
     const sshPattern = args.text('ssh');
     if (sshPattern !== undefined && !/\{(name|address)\}/.test(sshPattern))
       throw wrongUsage(`--ssh ${sshPattern} has neither {name} nor {address}.`);
-    const releases = await readArchives(args.positionals, terminal);
+    const releases = await readArchives([...args.positionals, ...args.texts('archive')], terminal);
     await applyUpgrade(await session(), terminal, { releases, sshPattern, report });
   },
 };

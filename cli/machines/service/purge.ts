@@ -27,6 +27,7 @@ import { removeUpgrade } from './supervised-upgrade.ts';
 import { removeSystemFiles } from './system-files.ts';
 import { readUnit, removeUnit, systemctl, UNIT } from './systemd.ts';
 import type { Terminal } from '../../shell/terminal.ts';
+import { SYSTEM_CACHE } from '../../start/machine-caches.ts';
 
 /** Directories that hold only the runtime files of running peers and their pods. */
 const RUNTIME_DIRECTORIES = ['/run/skein', '/dev/shm/skein', '/var/tmp/skein'];
@@ -147,6 +148,7 @@ export async function purge(
   await removeUnit(UNIT);
   await removeDirectory(CONFIGURATION_DIRECTORY);
   rmSync(FOUNDER_MARK, { force: true });
+  rmSync(SYSTEM_CACHE, { recursive: true, force: true });
   // A symbolic link at this path belongs to npm, and stays.
   if (lstatSync(PROGRAM, { throwIfNoEntry: false })?.isFile() === true) rmSync(PROGRAM);
 

@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { runProgram, unwrap } from '../../../runtime/index.ts';
 import { refused } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
+import { assertNotWindows } from '../../shell/windows.ts';
 
 export const unitFile = (unit: string): string => `/etc/systemd/system/${unit}`;
 export const UNIT = 'skein.service';
@@ -16,6 +17,7 @@ export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 
 /** Throws when this machine or this user cannot have services. */
 export function assertServices(verb: string, { isRoot }: Terminal): void {
+  assertNotWindows('A peer');
   if (!hasSystemd()) {
     throw refused(
       `Cannot ${verb} a service: this machine has no systemd. Configure its init system to run ` +
