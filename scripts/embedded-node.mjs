@@ -1,13 +1,6 @@
 // The Node that the release embeds, in node_modules/.cache. Needs a build, which has the pinned version and hashes.
 
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  renameSync,
-  writeFileSync,
-} from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import {
   ARCHITECTURES,

@@ -73,7 +73,8 @@ function makeArchive(processor, executable, node) {
 
 const asked = process.argv.slice(2);
 const unknown = asked.find((word) => !ARCHITECTURES.includes(word));
-if (unknown !== undefined) stop(`unknown architecture ${unknown}: use ${ARCHITECTURES.join(' or ')}`);
+if (unknown !== undefined)
+  stop(`unknown architecture ${unknown}: use ${ARCHITECTURES.join(' or ')}`);
 mkdirSync(release, { recursive: true });
 for (const processor of asked.length > 0 ? asked : [process.arch]) {
   const node = await embeddedNode(processor);

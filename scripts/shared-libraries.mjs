@@ -22,7 +22,8 @@ function neededLibraries(elf) {
   }
   const table = entries.find(({ tag }) => tag === DT_STRTAB).value;
   const loaded = segments.find(
-    ({ type, address, fileBytes }) => type === PT_LOAD && address <= table && table < address + fileBytes,
+    ({ type, address, fileBytes }) =>
+      type === PT_LOAD && address <= table && table < address + fileBytes,
   );
   return entries
     .filter(({ tag }) => tag === DT_NEEDED)

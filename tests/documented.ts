@@ -29,7 +29,7 @@ const folders = readdirSync('.').filter((name) => ['docs', 'examples'].includes(
 /** The documents written for users. */
 export const userDocuments: readonly string[] = ['README.md', ...folders.flatMap(markdownOf)];
 
-/** Fenced blocks and indented ones, each as its lines. Those of the language `console` are run by tests/acceptance/. */
+/** Fenced and indented blocks, and tables of commands. Blocks of the language `console` are run by tests/acceptance/. */
 function blocksOf(text: string): readonly string[] {
   const fenced = [...text.matchAll(/^```([^\n]*)\n([\s\S]*?)^```/gm)].flatMap(
     ([, language, block]) => (language === 'console' ? [] : block!),
@@ -38,7 +38,10 @@ function blocksOf(text: string): readonly string[] {
   const indented = [...rest.matchAll(/(?:^ {4}.*\n?)+/gm)].map(([block]) =>
     block.replace(/^ {4}/gm, ''),
   );
-  return [...fenced, ...indented];
+  const tables = [...rest.matchAll(/^\| command \| effect \|\n(?:\|.*\n)+/gm)].map(([table]) =>
+    (table.match(/(?<=^\| `)[^`]+(?=` \|)/gm) ?? []).join('\n'),
+  );
+  return [...fenced, ...indented, ...tables];
 }
 
 /** Splits a command line into arguments. Undefined if the line uses syntax that needs a shell. */

@@ -1,38 +1,18 @@
 // Documentation as a test: lines are short, and every link and path in it exists.
 
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
+import { documents, topFolders, type Document } from './all-documents.ts';
 
 /** Tables cannot be wrapped, so their rows may be longer. */
 const LINE_LIMIT = 120;
 const root = process.cwd();
 
-const notOurs = new Set(['node_modules', 'dist', '.git', '.skein']);
-const topFolders = readdirSync(root, { withFileTypes: true })
-  .filter((entry) => entry.isDirectory() && !notOurs.has(entry.name))
-  .map(({ name }) => name);
 /** Folders that a newcomer opens first. */
 const introduced = ['runtime', 'mesh', 'consensus', 'actors', 'cli', 'tests'].concat(
   ['kinds', 'objects', 'api', 'zone', 'node', 'peer'].map((floor) => `actors/${floor}`),
 );
-
-interface Document {
-  readonly path: string;
-  readonly text: string;
-}
-
-const documents: readonly Document[] = [
-  ...readdirSync(root),
-  ...topFolders.flatMap((folder) =>
-    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
-      join(folder, name),
-    ),
-  ),
-]
-  .filter((name) => name.endsWith('.md'))
-  .sort()
-  .map((path) => ({ path, text: readFileSync(join(root, path), 'utf8') }));
 
 const isFolderReadme = ({ path }: Document): boolean => path.endsWith('/README.md');
 

@@ -2,11 +2,12 @@
 // both. The shells parse each command and expand its words, but run none.
 
 import assert from 'node:assert/strict';
-import { execFileSync, spawn, spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { readFileSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
 import { commands } from '../cli/command-table.ts';
+import { documents, filesBelow } from './all-documents.ts';
 import { temporaryDirectory } from './e2e/cluster.ts';
 import { skipBecause } from './skip-because.ts';
 
@@ -28,7 +29,7 @@ const PROMPT = /^(?:[\w,]*[$#]) /;
 const linesOf = (block: string): readonly string[] =>
   block
     .replaceAll(/ <<'?(\w+)'?\n[^]*?^ *\1$/gm, '')
-    .split(/(?<!\\)\n/)
+    .split(/(?<![\\|])\n/)
     .map((line) => line.trim())
     .filter((line) => line !== '');
 
@@ -47,8 +48,12 @@ function commandsOfPage(text: string): readonly string[] {
     .map(([, code]) => code!.replaceAll(/\n */g, ' ').replaceAll('\\|', '|'))
     .filter((code) => RegExp(`^${PROGRAMS}`).test(code));
   return [
-    ...[...text.matchAll(FENCED)].flatMap(([, language, block]) => commandsOfBlock(language!, block!)),
-    ...(prose.match(/(?<=\n\n)(?: {4}.*\n)+/g) ?? []).flatMap((block) => commandsOfBlock('', block)),
+    ...[...text.matchAll(FENCED)].flatMap(([, language, block]) =>
+      commandsOfBlock(language!, block!),
+    ),
+    ...(prose.match(/(?<=\n\n)(?: {4}.*\n)+/g) ?? []).flatMap((block) =>
+      commandsOfBlock('', block),
+    ),
     ...inline,
   ];
 }
@@ -56,26 +61,26 @@ function commandsOfPage(text: string): readonly string[] {
 const commandsOfManifest = (text: string): readonly string[] =>
   text.match(RegExp(`(?<=^# {2,})${PROGRAMS}.*`, 'gm')) ?? [];
 
-function documentedCommands(): readonly Pasted[] {
-  const files = execFileSync('git', ['ls-files', '*.md', 'examples/*.yaml'], { encoding: 'utf8' });
-  return files
-    .trim()
-    .split('\n')
-    .flatMap((at) => {
-      const extract = at.endsWith('.md') ? commandsOfPage : commandsOfManifest;
-      return extract(readFileSync(at, 'utf8')).map((command) => ({ at, command }));
-    });
-}
+const documentedCommands = (): readonly Pasted[] => [
+  ...documents.flatMap(({ path: at, text }) =>
+    commandsOfPage(text).map((command) => ({ at, command })),
+  ),
+  ...filesBelow('examples')
+    .filter((path) => path.endsWith('.yaml'))
+    .flatMap((at) =>
+      commandsOfManifest(readFileSync(at, 'utf8')).map((command) => ({ at, command })),
+    ),
+];
 
 const QUOTED = String.raw`'[^']*'|"(?:\$\([^)]*\)|\\.|[^"])*"|\$\([^)]*\)|\\[^]`;
-const BETWEEN_OPERATORS = RegExp(`(?:${QUOTED}|[^|&;<>])+`, 'g');
-const ASSIGNMENTS = RegExp(String.raw`^\s*(?:\w+=(?:${QUOTED}|\S)*\s+)*`);
+const BETWEEN_OPERATORS = RegExp(`(?:${QUOTED}|[^|&;<>()])+`, 'g');
+const ASSIGNMENTS = RegExp(String.raw`^\s*(?:\w+=(?:${QUOTED}|\S)*(?:\s+|$))*`);
 
 /** Parses the whole command as a function that is never called. Its words go to `words`, without pipes or redirections. */
 function probeOf({ command }: Pasted, index: number): string {
-  const parts = (command.match(BETWEEN_OPERATORS) ?? []).map((part) =>
-    part.replace(ASSIGNMENTS, (assignments) => `${assignments}words ${index} `),
-  );
+  const parts = command
+    .match(BETWEEN_OPERATORS)!
+    .map((part) => part.replace(ASSIGNMENTS, (assignments) => `${assignments} words ${index} `));
   return [`unused() { ${command}\n} && words ${index} parsed`, ...parts].join('\n');
 }
 
@@ -110,7 +115,9 @@ async function findUnpasteable(all: readonly Pasted[]): Promise<readonly string[
     !/<[\w-]+>/.test(command.replaceAll(RegExp(QUOTED, 'g'), '')) &&
     bash[index]!.length === 1 + command.match(BETWEEN_OPERATORS)!.length &&
     bash[index]!.join() === zsh[index]!.join();
-  return all.filter((one, index) => !isFine(one, index)).map(({ at, command }) => `${at}: ${command}`);
+  return all
+    .filter((one, index) => !isFine(one, index))
+    .map(({ at, command }) => `${at}: ${command}`);
 }
 
 describe('a command that is pasted into bash or zsh', () => {
@@ -129,9 +136,13 @@ describe('a command that is pasted into bash or zsh', () => {
       'skein logs <pod> --follow',
       'skein label node =m1',
       'echo "done!now"',
+      'skein query sum(up)',
       'skein up --data=x KUBECONFIG=~/config',
     ];
-    const fine = ["skein query 'rate(x[5m])' | tee out > /nonexistent/file", 'A=~/x skein "$(date)"'];
+    const fine = [
+      "skein query 'rate(x[5m])' | tee out > /nonexistent/file",
+      'A=~/x skein "$(date)"',
+    ];
     const all = [...traps, ...fine].map((command) => ({ at: 'test', command }));
     assert.deepEqual(
       await findUnpasteable(all),
@@ -146,9 +157,10 @@ describe('a command that is pasted into bash or zsh', () => {
   });
 
   it('has the same words in both, if it is an example of the help', async () => {
-    const all = commands.flatMap(({ name, examples = [] }) =>
-      examples.map((command) => ({ at: name, command })),
-    );
+    const all = commands
+      // Each of its examples is for one shell.
+      .filter(({ name }) => name !== 'completion')
+      .flatMap(({ name, examples = [] }) => examples.map((command) => ({ at: name, command })));
     assert.deepEqual(await findUnpasteable(all), []);
   });
 });

@@ -54,7 +54,7 @@ jobs:
           FRESH: ${{ inputs.fresh && '--fresh' || '' }}
         run: |
           status=0
-          npm run test:long -- --budget 4h $FRESH || status=$?
+          npm run test:long -- --budget 4h ${FRESH:+"$FRESH"} || status=$?
           case $status in
             2) echo '::warning::Not a full pass: nothing failed, and the next run continues with the remaining files.' ;;
             3) echo '::warning::Not a full pass: nothing failed, but tests were skipped.' ;;

@@ -78,9 +78,11 @@ function usualArchive(architecture: string, { directory }: Terminal): string | u
   const packaged = join(dirname(program), '..', 'release', name);
   // A clone that was built again has the same version, but is another program.
   const isCurrent = existsSync(packaged) && statSync(packaged).mtimeMs >= statSync(program).mtimeMs;
-  return [join(directory, name), join(dirname(program), name), ...(isCurrent ? [packaged] : [])].find(
-    (path) => existsSync(path),
-  );
+  return [
+    join(directory, name),
+    join(dirname(program), name),
+    ...(isCurrent ? [packaged] : []),
+  ].find((path) => existsSync(path));
 }
 
 async function assembleRelease(architecture: string, terminal: Terminal): Promise<Release> {

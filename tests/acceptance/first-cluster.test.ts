@@ -38,6 +38,12 @@ describe('the tutorial of a first cluster', function () {
   it('works as written, and ends with a cluster that passes its probe', () =>
     followFirstTutorial(site()));
 
+  it('has nothing to install when it is upgraded to the same program', async () => {
+    const output = await onLaptop('skein upgrade apply');
+    assert.equal(output.match(/^m\d: done$/gm)?.length, MACHINES.length, output);
+    assert.doesNotMatch(output, /installing/);
+  });
+
   it('rolls back a release that crashes, and stops at the first machine', async () => {
     await writeChangedRelease(site().laptopHome, 'crashing');
     const { code, output } = await site().onLaptop('skein upgrade apply crashing.tar.gz');

@@ -7,6 +7,7 @@ import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROGRAM } from '../program.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
+import { needsLinux } from '../skip-because.ts';
 
 const NAMES = ['a', 'b', 'c', 'd'];
 
@@ -43,7 +44,8 @@ describe('a command whose output cannot be written', () => {
     equal(await run(['label', 'configmaps', ...NAMES, 'missing', 'seen=yes'], 'pipe'), 1);
   });
 
-  it('finishes its changes on a full disk, and then fails', async () => {
+  it('finishes its changes on a full disk, and then fails', async function () {
+    needsLinux(this);
     const full = openSync('/dev/full', 'w');
     equal(await run(labelAll, full).finally(() => closeSync(full)), 1);
     deepEqual(await listLabelled(), NAMES);

@@ -210,7 +210,7 @@ describe("kubectl's verbs", () => {
     assert.match(same.err, /nothing was changed/);
     assert.match((await edit('truncate -s 0')).err, /the file is empty/);
     assert.equal(
-      (await edit("sed -i 's/replicas: 2/replicas: 5/'")).out,
+      (await edit("sed -i.old 's/replicas: 2/replicas: 5/'")).out,
       'deployment.apps/web edited\n',
     );
     assert.equal(await replicas(), '5');
@@ -220,7 +220,7 @@ describe("kubectl's verbs", () => {
   });
 
   it('edit opens again with the reason, and keeps a text that was refused twice', async () => {
-    const editor = "sed -i 's/replicas: 5/replicas: many/'";
+    const editor = "sed -i.old 's/replicas: 5/replicas: many/'";
     const ran = await withEnvironment(['edit', 'deploy/web'], { KUBE_EDITOR: editor });
     assert.equal(ran.code, 1);
     const [, kept = ''] = /Your edits are saved in (.*)\.$/m.exec(ran.err) ?? [];
@@ -236,7 +236,7 @@ describe("kubectl's verbs", () => {
     await api.skein(['patch', 'deploy/web', '-p', '{"spec":{"replicas":5}}']);
     writeFileSync(other, '');
     const opened = join(api.directory, 'opened');
-    const slow = `f() { touch ${opened}; until [ -s ${other} ]; do sleep 0.02; done; sed -i 's/replicas: 5/replicas: 6/' "$1"; }; f`;
+    const slow = `f() { touch ${opened}; until [ -s ${other} ]; do sleep 0.02; done; sed -i.old 's/replicas: 5/replicas: 6/' "$1"; }; f`;
     const editing = withEnvironment(['edit', 'deploy/web'], { KUBE_EDITOR: slow });
     while (!existsSync(opened)) await turn();
     await api.skein(['scale', 'deploy/web', '--replicas=7']);

@@ -1,7 +1,7 @@
 // The npm package, built from a fresh clone and from a git URL, works on a machine that has nothing else.
 
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { somePorts } from '../some-ports.ts';
 import { run, temporaryDirectory } from './cluster.ts';
@@ -123,5 +123,17 @@ describe('the package', function () {
     assert.match(peers, /^second /m);
     await stopped(second);
     await stopped(first);
+  });
+
+  it('is installed by `npm run install-skein`, and outlives its clone', async () => {
+    const prefix = emptyDirectory('laptop');
+    const output = await done(
+      'env',
+      [`npm_config_prefix=${prefix}`, 'npm', 'run', 'install-skein'],
+      clone,
+    );
+    assert.ok(output.includes(`export PATH="${prefix}/bin:$PATH"`), output);
+    rmSync(clone, { recursive: true });
+    assert.match(await done(join(prefix, 'bin', 'skein'), ['--version'], home), /^skein \d/);
   });
 });

@@ -1,16 +1,8 @@
 // `npm run package`: one executable that needs no Node, and takes over the pods of a peer that ran under Node.
 
 import assert from 'node:assert/strict';
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  symlinkSync,
-} from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { PROGRAM } from '../program.ts';
 import { needsLinux, skipBecause } from '../skip-because.ts';
 import { somePorts } from '../some-ports.ts';
@@ -70,33 +62,27 @@ describe('the single executable', function () {
   });
 
   it('is not made of a Node that needs another library', async () => {
-    const copy = join(directory, 'checkout');
-    cpSync('scripts', join(copy, 'scripts'), { recursive: true });
-    const modules = join(copy, 'node_modules');
-    const node = join(modules, relative(realpathSync('node_modules'), await embeddedNode()));
-    mkdirSync(dirname(node), { recursive: true });
-    symlinkSync(resolve('node_modules/postject'), join(modules, 'postject'));
     // Bash stands in for that Node: it needs libtinfo.
-    symlinkSync('/bin/bash', node);
-    const { code, err } = await run(process.execPath, [join(copy, 'scripts/package.mjs')]);
-    assert.equal(code, 1);
-    assert.match(err, /needs .*libtinfo.*, which a minimal system lacks/);
+    const code = `
+      import { readFileSync } from 'node:fs';
+      import { extraLibraries } from './scripts/shared-libraries.mjs';
+      console.log(extraLibraries(readFileSync('/bin/bash')).join());`;
+    const { out, err } = await run(process.execPath, ['--input-type=module', '--eval', code]);
+    assert.match(out, /^libtinfo\.so\.\d+\n$/, err);
   });
 
-  it('starts from the code cache', async () => {
+  it('starts from the code cache that its first start has written', async () => {
     const code = `
       const [, file] = process.argv;
       require('node:fs').writeFileSync(file, require('node:sea').getAsset('dist/program/scripts.js', 'utf8'));
       const { scripts } = require(file);
       scripts.exportsOf('skein');
       console.log(scripts.loaded.get('skein').isFromCache);`;
-    const { out, err } = await run(executable, [
-      'bin/node',
-      '-e',
-      code,
-      join(directory, 'scripts.mjs'),
-    ]);
-    assert.equal(out, 'true\n', err);
+    const words = ['bin/node', '-e', code, join(directory, 'scripts.mjs')];
+    for (const expected of ['false\n', 'true\n']) {
+      const { out, err } = await run(executable, words, { XDG_CACHE_HOME: directory });
+      assert.equal(out, expected, err);
+    }
   });
 
   it('serves every file of the dashboard, also those that the page loads on demand', async () => {

@@ -16,14 +16,14 @@ function summary(
   where: string,
   tries: readonly Try[],
 ): string {
-  const width = Math.max(...tries.map(([command]) => command.length)) + 3;
   return [
     '',
     `The service hello answers ${where}:`,
     ...addresses.map(([peer, address]) => `  ${peer}   http://${address}`),
     '',
     'Try, in another terminal:',
-    ...tries.map(([command, what]) => `  ${command.padEnd(width)}${what}`),
+    // A command has its line to itself, so that the line can be pasted.
+    ...tries.map(([command, what]) => `  ${command}\n      ${what}`),
     '',
     `Ctrl-C here stops the peers and their pods; the data stays in ${directory} for the next start.`,
     '',
