@@ -39,7 +39,8 @@ function pathAdvice(program) {
   if (found !== undefined && realpathSync(found) === realpathSync(program)) return '';
   const problem =
     found === undefined ? 'Its folder is not in your PATH' : `${found} comes first in your PATH`;
-  const profile = basename(process.env.SHELL ?? '') === 'zsh' ? '~/.zshrc' : '~/.bashrc';
+  const ofBash = process.platform === 'darwin' ? '~/.bash_profile' : '~/.bashrc';
+  const profile = basename(process.env.SHELL ?? '') === 'zsh' ? '~/.zshrc' : ofBash;
   return `${problem}. Run this line, and add it to ${profile}:\n\n  export PATH="${dirname(program)}:$PATH"\n`;
 }
 

@@ -115,8 +115,14 @@ export function releaseFinder(
     terminal.err(`Using ${archive}\n`);
     return readArchive(archive);
   };
+  // One at a time, so that no download is still running when the failure of another ends the command.
+  let previous: Promise<unknown> = Promise.resolve();
   return (architecture) => {
-    if (!read.has(architecture)) read.set(architecture, find(architecture));
+    if (!read.has(architecture)) {
+      const release = previous.then(() => find(architecture));
+      read.set(architecture, release);
+      previous = release;
+    }
     return read.get(architecture)!;
   };
 }
