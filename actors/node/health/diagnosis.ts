@@ -14,7 +14,7 @@ import { engineCheck, orphanedPodsCheck } from './checks/engine-check.ts';
 import { databaseCheck, exposedPorts, type ExposedPort } from './checks/exposure-check.ts';
 import { firewallCheck, forwardingCheck } from './checks/firewall-check.ts';
 import { ingressCheck } from './checks/ingress-check.ts';
-import { kernelCheck } from './checks/kernel-check.ts';
+import { kernelCheck, nextKernelCheck } from './checks/kernel-check.ts';
 import { linkCheck } from './checks/link-check.ts';
 import { imageSharingCheck } from './checks/image-sharing-check.ts';
 import { logCheck } from './checks/log-check.ts';
@@ -27,7 +27,7 @@ import { podPathCheck } from './checks/pod-path-check.ts';
 import { portCheck } from './checks/port-check.ts';
 import { probeCheck, sandboxCheck } from './checks/probe-check.ts';
 import { receiverCheck } from './checks/receiver-check.ts';
-import { brokenVersionCheck } from './checks/broken-version-check.ts';
+import { brokenVersionCheck, execSignalCheck } from './checks/broken-version-check.ts';
 import { capacityCheck } from './checks/capacity-check.ts';
 import { safeModeCheck } from './checks/safe-mode-check.ts';
 import { reachabilityCheck } from './checks/reachability-check.ts';
@@ -49,6 +49,7 @@ const machineChecks: readonly Check[] = [
   kernelCheck,
   engineCheck,
   brokenVersionCheck,
+  execSignalCheck,
   orphanedPodsCheck,
   addressCheck,
   podNetworkCheck,
@@ -89,6 +90,7 @@ const checks: readonly Check[] = [
   datagramCheck,
   podPathCheck,
   volumeCheck,
+  nextKernelCheck,
   heldVolumeCheck,
   lostClaimCheck,
   metricsCheck,

@@ -30,6 +30,7 @@ import type {
   UnfitNode,
 } from '../../objects/storage/replicated-volumes.ts';
 import { localClaims, type LocalClaim } from '../../objects/storage/lost-claims.ts';
+import { PERIODIC_MS } from '../images/supply-actor.ts';
 import { publishedPorts, type PublishedPort } from './published-ports.ts';
 import { doctorProtocol, type DoctorMessage } from './doctor-actor.ts';
 import { extensionServers, type ExtensionServer } from './extension-servers.ts';
@@ -162,14 +163,15 @@ export interface ExaminationDependencies {
   readonly backup?: () => BackupProblem | undefined;
   readonly losses?: () => readonly FailoverShortfall[];
   readonly federation?: () => readonly FederationProblem[];
-  /** The namespaces that do not meet their survival goal. */
-  readonly survival?: () => Promise<readonly FederationProblem[]>;
+  /** The namespaces that do not meet their survival goal, and the workloads whose images a new pod may not get. */
+  readonly survival?: (maxAgeMs: number) => Promise<readonly FederationProblem[]>;
   /** False for a claim with a standby, which the federation's findings cover, and for the old volume of a move. */
   readonly isOnlyCopy?: (claim: LocalClaim) => boolean;
   readonly rollbacks?: () => readonly PendingRollback[];
   readonly proxy?: () => ProxyReport;
 }
 
+/** `maxAgeMs` is the age up to which the verdicts of registries are reused. */
 export async function examine({
   system,
   mesh,
@@ -183,7 +185,7 @@ export async function examine({
   isOnlyCopy = () => true,
   rollbacks,
   proxy,
-}: ExaminationDependencies): Promise<Examination> {
+}: ExaminationDependencies, maxAgeMs = PERIODIC_MS): Promise<Examination> {
   const ask = async ({ peer }: Member): Promise<ExaminedPeer | UnreachablePeer> => {
     const askedMs = clock.wallMs();
     const ref = system.ref<DoctorMessage>(formatAddress({ peer, path: doctorProtocol.path }));
@@ -207,7 +209,7 @@ export async function examine({
   const living = members.filter(({ status }) => status === 'alive' || status === 'suspect');
   const [responses, unmetGoals = []] = await Promise.all([
     mapConcurrently(living, REQUESTS_LIMIT, ask),
-    survival?.(),
+    survival?.(maxAgeMs),
   ]);
   const peers = responses.filter(isAnswer).sort((a, b) => (a.name < b.name ? -1 : 1));
   const listed = new Map(register?.members().map(({ peer, name }) => [peer, name]));

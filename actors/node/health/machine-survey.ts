@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { probeResultSchema } from './probe-result.ts';
+import { lostModuleSchema } from '../../objects/storage/next-kernel.ts';
 import { REPLICATED_VOLUMES_LIMIT } from '../../objects/storage/volume-replicas.ts';
 
 const count = z.number().int().nonnegative();
@@ -25,6 +26,8 @@ export const machineSchema = z.object({
   isEngineAway: z.boolean().optional(),
   /** Whether the kernel has an AppArmor profile for runc, as on Ubuntu since 23.10. */
   confinesRunc: z.boolean().optional(),
+  /** Whether containerd's AppArmor profile is enforced by a kernel that stacks the labels of `exec` processes. */
+  stacksExecLabels: z.boolean().optional(),
   /** The ids of the peers whose pods run in this peer's engine. */
   podOwners: z.array(z.string().max(128)).max(8).optional(),
   /** Why the peer is in safe mode; absent when it is not. */
@@ -84,6 +87,8 @@ export const machineSchema = z.object({
   unmountable: z.array(z.string().max(32)).max(8).optional(),
   /** The volume types whose kernel module is neither loaded nor loadable; absent if there are none. */
   withoutModule: z.array(z.string().max(32)).max(8).optional(),
+  /** The modules that the machine's volumes need, and that its next kernel lacks. */
+  lostModules: z.array(lostModuleSchema).max(8).optional(),
   firewall: z
     .object({
       /** `ufw`, `firewalld`, `nftables` or `iptables`; absent if none was found. */

@@ -201,6 +201,12 @@ const hasModule = (name: string): boolean =>
     (file) => read(`/lib/modules/${release()}/${file}`)?.includes(`/${name}.ko`) === true,
   );
 
+/** Reported for Ubuntu's kernels from 6.17 on. The parameter tells them from others. */
+const stacksExecLabels = (): boolean =>
+  release().localeCompare('6.17', 'en', { numeric: true }) > 0 &&
+  readSysctl('kernel.apparmor_restrict_unprivileged_unconfined') !== undefined &&
+  /^cri-containerd\.apparmor\.d \(enforce\)/m.test(read(APPARMOR_PROFILES) ?? '');
+
 async function readKernel(): Promise<Partial<MachineSurvey>> {
   const filesystems = read('/proc/filesystems');
   const forwards = read('/proc/sys/net/ipv4/ip_forward');
@@ -236,6 +242,7 @@ async function readKernel(): Promise<Partial<MachineSurvey>> {
         : unified.split(' '),
     ...(filesystems !== undefined && { hasOverlay: /\boverlay$/m.test(filesystems) }),
     ...(/^runc /m.test(read(APPARMOR_PROFILES) ?? '') && { confinesRunc: true }),
+    ...(stacksExecLabels() && { stacksExecLabels: true }),
     ...(wireGuardLack !== undefined && { wireGuardLack }),
     ...(unmountable.length > 0 && { unmountable }),
     ...(withoutModule.length > 0 && { withoutModule }),

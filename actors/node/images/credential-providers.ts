@@ -105,15 +105,21 @@ function createProviderCache({ run }: CredentialPlugins, clock: Clock) {
   };
 }
 
+/** The credentials of the providers that match an image, and the failures of those providers. */
+export type ProvideCredentials = (image: string) => Promise<{
+  readonly found: readonly RegistryCredentials[];
+  readonly problems: readonly string[];
+}>;
+
 /** As in the kubelet, a pod's own credentials are tried first, and then those of the providers that match the image. */
 export function withCredentialProviders(
   images: ImageStore,
   plugins: CredentialPlugins,
   clock: Clock,
   log: Logger,
-): ImageStore {
+): ImageStore & { readonly provided: ProvideCredentials } {
   const ask = createProviderCache(plugins, clock);
-  const credentialsFor = async (image: string) => {
+  const provided: ProvideCredentials = async (image) => {
     const found: RegistryCredentials[] = [];
     const problems: string[] = [];
     const { registry, repository } = parseImageReference(image) ?? {};
@@ -135,10 +141,11 @@ export function withCredentialProviders(
   };
   return {
     ...images,
+    provided,
     pull: async (image, own, mustBeNew) => {
       let pulled = own && (await images.pull(image, own, mustBeNew));
       if (pulled?.ok === true) return pulled;
-      const { found, problems } = await credentialsFor(image);
+      const { found, problems } = await provided(image);
       for (const credentials of found) {
         pulled = await images.pull(image, credentials, mustBeNew);
         if (pulled.ok) return pulled;

@@ -59,7 +59,7 @@ export function createHttpsRegistries(log?: Logger): Registries {
   };
 
   return {
-    resolve: (location, reference) => {
+    resolve: (location, reference, options) => {
       const isTag = !reference.includes(':');
       const servers = serversOf(location).filter(
         (one) => !(isTag ? one.skipsTags : one.skipsBlobs),
@@ -73,6 +73,7 @@ export function createHttpsRegistries(log?: Logger): Registries {
         });
         const digest = head.headers['docker-content-digest'];
         if (typeof digest === 'string') return isTag ? digest : reference;
+        if (options?.isHeadOnly === true) return reference;
         const response = await ask(server, location, { ...request, method: 'GET' });
         const manifest = await readManifest(response);
         if (!isManifest(manifest.toString())) throw notAnImage(server, response);

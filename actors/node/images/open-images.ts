@@ -31,10 +31,12 @@ import { createImageReplicas, type ImageReplicas } from './image-replicas.ts';
 import { blobOrder, loadedImageHolders } from './blob-sources.ts';
 import type { LoadedBlobs } from './loaded-blobs.ts';
 import type { OpenImageServer } from './image-server.ts';
+import { readManifest } from './manifest.ts';
 import { openPullServer } from './pull-server.ts';
 import { createRegistryLocator } from './registry-location.ts';
 import type { Registries } from './registry.ts';
-import { createSharedImages } from './shared-images.ts';
+import { createSharedImages, type SharedImagesOptions } from './shared-images.ts';
+import { createSupplyChecks, type SupplyChecks } from './supply-checks.ts';
 
 const NO_DIGEST = `sha256:${'0'.repeat(64)}`;
 
@@ -70,6 +72,7 @@ export interface SharedImages {
   readonly problem: () => Promise<string | undefined>;
   /** The blobs of loaded images. */
   readonly loadedBlobs: LoadedBlobs;
+  readonly supply: SupplyChecks;
   readonly fetchBlob: FetchBlob;
   readonly replicate: ImageReplicas['replicate'];
   readonly storeReplica: ImageReplicas['store'];
@@ -93,11 +96,12 @@ export async function requestLoadedBlob(
   clock: Clock,
   digest: string,
   offset: number,
+  holders: readonly string[] = [],
 ): Promise<Result<OpenBlob>> {
   const around = {
     self: mesh.self,
     peers: peersWithEngine(mesh),
-    holders: [],
+    holders,
     isRegistryAway: true,
   };
   let given: Result<OpenBlob> = failed(new SkeinError('not-found', `no source has ${digest}`));
@@ -108,8 +112,21 @@ export async function requestLoadedBlob(
   return given;
 }
 
+/** Whether another peer serves the image's manifest or, of a loaded image, the end of its largest blob. */
+async function hasOtherCopy(
+  { mesh, clock, view, store }: SharedImagesDependencies,
+  digest: string,
+  holders: readonly string[],
+): Promise<boolean> {
+  const { blobs = [] } = keptImages(view, store.view).find((one) => one.digest === digest) ?? {};
+  const [largest] = blobs.toSorted((a, b) => b.sizeBytes - a.sizeBytes);
+  const probe = { digest: largest?.digest ?? digest, offset: (largest?.sizeBytes ?? 1) - 1 };
+  const given = await requestLoadedBlob(mesh, clock, probe.digest, probe.offset, holders);
+  return given.ok && (await readManifest(given.value.bytes).then(Boolean, () => false));
+}
+
 /** Replicates loaded images, and tells other peers which images this one has. */
-function serveImages(deps: SharedImagesDependencies): Omit<SharedImages, 'images' | 'problem'> {
+function serveImages(deps: SharedImagesDependencies): Omit<SharedImages, 'images' | 'problem' | 'supply'> {
   const { engine, mesh, store, loadedBlobs, clock } = deps;
   const loaded = (): readonly LoadedImage[] => keptImages(deps.view, store.view);
   const fetchBlob = createBlobFetcher(loadedBlobs, [
@@ -176,7 +193,7 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
     },
   });
   const served = serveImages(deps);
-  const shared = createSharedImages({
+  const options: SharedImagesOptions = {
     ...deps,
     server: pullServer,
     locate,
@@ -203,16 +220,24 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
           log.debug('failed to record the digest of an image', { why: written.error.message });
       });
     },
-  });
+  };
   const images: ImageStore = {
-    ...shared,
+    ...createSharedImages(options),
     referenceIn: (namespace, image) => imageReferenceIn(view, store.view, namespace, image),
     isUsableIn: (namespace, image) => isImageUsableIn(view, store.view, namespace, image),
   };
   const { credentialPlugins: plugins } = deps;
+  const withProviders = plugins && withCredentialProviders(images, plugins, clock, log);
   return {
     ...served,
-    images: plugins === undefined ? images : withCredentialProviders(images, plugins, clock, log),
+    images: withProviders ?? images,
+    supply: createSupplyChecks({
+      ...options,
+      images,
+      view,
+      provided: withProviders?.provided,
+      hasOtherCopy: (digest) => hasOtherCopy(deps, digest, holders(digest)),
+    }),
     problem: async () => {
       const isUsed = Object.keys(settings().mirrors).length + loadedImages(store.view).length > 0;
       const probe = isUsed ? await engine.content!.open(NO_DIGEST, 0) : undefined;

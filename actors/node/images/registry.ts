@@ -27,8 +27,15 @@ export interface RegistryLocation {
  * answer or reports a temporary failure. `details.isReachable` says whether any server answered, such as a mirror.
  */
 export interface Registries {
-  /** The digest that this tag or digest currently resolves to. */
-  readonly resolve: (location: RegistryLocation, reference: string) => Promise<Result<string>>;
+  /**
+   * The digest that this tag or digest currently resolves to. With `isHeadOnly`, no manifest is downloaded, which may
+   * count as a pull, and the result is the reference itself if the registry names no digest.
+   */
+  readonly resolve: (
+    location: RegistryLocation,
+    reference: string,
+    options?: { readonly isHeadOnly: boolean },
+  ) => Promise<Result<string>>;
   readonly open: (
     location: RegistryLocation,
     kind: 'manifests' | 'blobs',

@@ -4,6 +4,7 @@
 //              \--> the engine pulls that digest from this peer --> other peers, or the peer assigned to fetch it
 //        --> a user loaded the image: other peers store it, and no registry is contacted
 //        --> the registry is unreachable: the digest that the zone recorded, if this pod had access before
+//        --> the registry refuses: the same, through `pullFromPeers`, unless the pod always pulls
 //        --> the engine has a registry configuration that the peer cannot follow: the engine pulls directly
 //
 // If this fails, the engine pulls directly, as it would without other peers.
@@ -253,6 +254,16 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
       if (found.ok && found.value !== undefined) void notice(image, found.value);
       return found;
     },
+    pullFromPeers: async (image, credentials) => {
+      const reference = parseImageReference(image);
+      if (reference === undefined || options.loaded(image) !== undefined) return undefined;
+      const location = await locate(reference);
+      const last = location.isEngineOnly === true ? undefined : known(image, location.via);
+      const shown = [...credentials, options.lent(image)];
+      if (last === undefined || !shown.some((one) => isOpenTo(last, one?.source))) return undefined;
+      const given = await pullDigest(image, last.digest, location, true);
+      return given.ok ? given.value : undefined;
+    },
     pull: async (image, own, mustBeNew = false) => {
       const shown = own ?? options.lent(image);
       const reference = parseImageReference(image);
@@ -300,7 +311,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
   };
 }
 
-const isSame = (held: HeldImage | undefined, digest: string): held is HeldImage =>
+export const isSame = (held: HeldImage | undefined, digest: string): held is HeldImage =>
   held?.digests.some((one) => one.endsWith(`@${digest}`)) === true;
 
 const wrongBlobs = (pulled: Result<unknown>): readonly string[] =>

@@ -2,6 +2,7 @@
 
 import type { Readable } from 'node:stream';
 import type { Result } from '../../../runtime/index.ts';
+import type { LostModule } from '../../objects/storage/next-kernel.ts';
 import type { PlannedRelease } from '../../objects/upgrade/maintenance.ts';
 import type { LoadedBlobs } from '../images/loaded-blobs.ts';
 
@@ -15,6 +16,8 @@ export interface LocalUpgrade {
 export interface MachineMaintenance {
   /** Why the zone may not reboot this machine. */
   readonly rebootRefusal: string | undefined;
+  /** The modules for volumes that are loaded now, and that the machine's next kernel lacks. */
+  readonly lostModules: () => readonly LostModule[];
   /** Why the zone may not replace the executable. */
   readonly upgradeRefusal: string | undefined;
   readonly architecture: string;

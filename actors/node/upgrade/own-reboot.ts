@@ -13,9 +13,11 @@ export interface OwnRebootDependencies {
   readonly store: Pick<Store, 'view' | 'watch' | 'barrier' | 'transact'>;
   readonly mesh: Pick<Mesh, 'self'>;
   readonly machine: Pick<MachineMaintenance, 'boot' | 'rebootRefusal' | 'reboot'>;
+  /** Checked last, since a kernel may have been installed during the drain. */
+  readonly kernelRefusal: () => string | undefined;
 }
 
-export function ownRebootLoop({ store, mesh, machine }: OwnRebootDependencies): LoopDefinition {
+export function ownRebootLoop({ store, mesh, machine, kernelRefusal }: OwnRebootDependencies): LoopDefinition {
   const revisionOfRequest = (): number | undefined => store.view.get(rebootRecord.key)?.modRevision;
   const openRequest = (): ReturnType<typeof rebootRecord.read> => {
     const request = rebootRecord.read(store.view);
@@ -37,6 +39,8 @@ export function ownRebootLoop({ store, mesh, machine }: OwnRebootDependencies): 
       const request = openRequest();
       const revision = revisionOfRequest();
       if (request === undefined || clock.wallMs() > (request.untilMs ?? Infinity)) return undefined;
+      const refusal = revision === tried.revision ? undefined : kernelRefusal();
+      if (refusal !== undefined) tried = { revision, failure: refusal };
       if (revision !== tried.revision) {
         log.info('rebooting this machine', { by: request.by });
         const asked = await machine.reboot();

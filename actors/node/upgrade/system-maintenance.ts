@@ -9,6 +9,7 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { asSkeinError, failed, runProgram, SkeinError, unwrap } from '../../../runtime/index.ts';
 import { createDiskLoadedBlobs } from '../images/disk-loaded-blobs.ts';
+import { lostModules } from '../storage/kernel-modules.ts';
 import type { LocalUpgrade, MachineMaintenance } from './machine-maintenance.ts';
 
 /** In the data directory. */
@@ -47,6 +48,7 @@ export function createSystemMaintenance({
   let digest: Promise<string> | undefined;
   return {
     rebootRefusal,
+    lostModules: () => lostModules(),
     upgradeRefusal:
       rebootRefusal ?? (isSea() ? undefined : 'it runs the npm package, not the single executable'),
     architecture: process.arch,

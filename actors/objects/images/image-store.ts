@@ -55,6 +55,14 @@ export interface ImageStore {
     credentials: RegistryCredentials | undefined,
     mustBeNew?: boolean,
   ) => Promise<Result<PulledImage>>;
+  /**
+   * Gets an image that its registry now refuses from other machines, if the registry has once accepted one of these
+   * credentials for it. Undefined if it has not, or if no machine serves the image.
+   */
+  readonly pullFromPeers?: (
+    image: string,
+    credentials: readonly RegistryCredentials[],
+  ) => Promise<HeldImage | undefined>;
   readonly list: () => Promise<Result<readonly HeldImage[]>>;
   /** Also succeeds when the image does not exist. */
   readonly remove: (id: string) => Promise<Result<void>>;

@@ -69,6 +69,25 @@ function selectedPods({ podSelector = '' }: MaintenanceSpec, pods: readonly Pod[
   );
 }
 
+/** A ready pod is not stopped if its replacement may not get an image. No flag allows that. */
+function imageRefusal(
+  spec: MaintenanceSpec,
+  machines: readonly string[],
+  { podsOn, imageObstacle }: MaintenanceFacts,
+): string | undefined {
+  const pods = selectedPods(spec, machines.flatMap(podsOn)).filter(
+    (pod) => isServing(pod) && findWorkload(pod) !== undefined,
+  );
+  const lines = pods.flatMap((pod) => {
+    // Machines reboot one at a time.
+    const closed = spec.type === 'reboot' ? [pod.spec!.nodeName!] : spec.machines;
+    const obstacle = imageObstacle?.(pod, closed);
+    return obstacle ? `  ${podName(pod)}: ${obstacle.why}\n    To fix: ${obstacle.remedy}` : [];
+  });
+  if (lines.length === 0) return undefined;
+  return `Some pods may not start again:\n${lines.join('\n')}\nTo go on without one, scale its workload to 0.`;
+}
+
 /** Why the request does not allow the drain of these machines. */
 export function drainRefusal(
   spec: MaintenanceSpec,
@@ -77,7 +96,8 @@ export function drainRefusal(
 ): string | undefined {
   const selector = parseLabelSelector(spec.podSelector ?? '');
   if (!selector.ok) return selector.error.message;
-  if (spec.type === 'reboot' || spec.skipsLosses === true) return undefined;
+  const noImage = imageRefusal(spec, machines, facts);
+  if (noImage !== undefined || spec.type === 'reboot' || spec.skipsLosses === true) return noImage;
   const problemsOf = (pod: Pod): readonly string[] =>
     controllerOf(pod)?.kind === 'DaemonSet' && spec.ignoresDaemonSets !== true
       ? ['belongs to a DaemonSet: use --ignore-daemonsets to skip it']

@@ -1,6 +1,7 @@
 // What the plan of a maintenance reads, and the actions that it returns. The duty and the command line supply both.
 
 import type { Stored } from '../../kinds/kinds.ts';
+import type { ImageObstacle } from '../images/image-supply.ts';
 import type { StrandedClaim } from './maintenance-record.ts';
 import type { Workload } from './workloads.ts';
 
@@ -19,6 +20,8 @@ export interface ClusterFacts {
   readonly claim: (name: NamedObject) => Stored<'PersistentVolumeClaim'> | undefined;
   /** Those of the pods that fit on no other machine. */
   readonly unplaceable: (pods: readonly Pod[]) => readonly Pod[];
+  /** Why the pod's replacement may not get an image, while these machines take no pods. Absent if that is unknown. */
+  readonly imageObstacle?: (pod: Pod, machines: readonly string[]) => ImageObstacle | undefined;
   /** How a Deployment gets a further pod: by a mark on the old one, or by a rollout. Undefined if it cannot. */
   readonly surge: 'mark' | 'rollout' | undefined;
   /** The work that must end before this maintenance has its turn. */

@@ -1,5 +1,7 @@
 // The packages that machines must have installed for each volume type. Pure.
 
+import { kernelFlavour } from './next-kernel.ts';
+
 interface VolumePackage {
   readonly name: string;
   /** The program whose presence shows that the package is installed. */
@@ -29,6 +31,30 @@ export const unmountableTypes = (isThere: (path: string) => boolean): string[] =
     PROGRAM_DIRECTORIES.some((directory) => isThere(`${directory}/${program}`)) ? [] : [type],
   );
 
+/** The kernel with which each LTS release came. Later ones have metapackages of their own. */
+const FIRST_KERNELS: Readonly<Record<string, string>> = {
+  '20.04': '5.4.',
+  '22.04': '5.15.',
+  '24.04': '6.8.',
+};
+
+/** The metapackage that brings the extra modules of each later kernel. */
+function ubuntuMetapackage(version: string, release: string): string {
+  const flavour = kernelFlavour(release);
+  if (['aws', 'azure', 'gcp'].includes(flavour)) return `linux-modules-extra-${flavour}`;
+  if (flavour !== 'generic') return `linux-${flavour}`;
+  const isEnablement = !release.startsWith(FIRST_KERNELS[version] ?? '');
+  return isEnablement ? `linux-image-generic-hwe-${version}` : 'linux-image-generic';
+}
+
+/** From 25.10 on, and for kernels from 7.0 on, all modules are in one package. */
+function ubuntuRemedy(system: string, release: string): string {
+  const version = /^VERSION_ID="?([\d.]+)/m.exec(system)?.[1] ?? '';
+  return Number(version) >= 25.1 || Number.parseInt(release) >= 7
+    ? `run apt-get install --reinstall linux-modules-${release}`
+    : `run apt-get install linux-modules-extra-${release} ${ubuntuMetapackage(version, release)}`;
+}
+
 /** How a machine gets a kernel module for volumes. `system` is the content of /etc/os-release, `release` that of `uname -r`. */
 export function missingModuleRemedy(
   module: 'drbd' | 'btrfs',
@@ -39,9 +65,11 @@ export function missingModuleRemedy(
   const names = [...system.matchAll(/^ID(?:_LIKE)?="?([^"\n]*)/gm)].flatMap(([, ids]) =>
     ids!.split(' '),
   );
-  if (names.includes('ubuntu')) return `install the package linux-modules-extra-${release}`;
+  if (names.includes('ubuntu')) return ubuntuRemedy(system, release);
   const debian = `linux-image-${architecture === 'x64' ? 'amd64' : architecture}`;
-  if (names.includes('debian')) return `install the package ${debian}, and boot its kernel`;
+  // GRUB prefers the cloud kernel for as long as it is installed.
+  const cloud = release.includes('-cloud-') ? ', remove the packages linux-image-*cloud*' : '';
+  if (names.includes('debian')) return `install the package ${debian}${cloud}, and boot its kernel`;
   if (names.includes('rhel'))
     return `install the package ${module === 'drbd' ? 'kmod-drbd84' : 'kernel-ml'} from ELRepo`;
   return `use a kernel that has it, such as Debian's ${debian}`;

@@ -24,11 +24,14 @@ import { podImageResource } from '../../resources/images/pod-image-resource.ts';
 import { namespaceImagesResource } from '../../resources/images/namespace-image-resource.ts';
 import { imageSettingsResource } from '../../resources/images/settings-resource.ts';
 import { fetchLoadedBlob, serveImagesToZones } from '../../resources/images/zone-blobs.ts';
+import { spawnSupplyChecks } from './supply.ts';
 
 export const imagesFeature: Feature = {
   recordRules: ({ view }) => [imageSettingsRule, knownImagesRule(view), loadedImagesRule],
-  start: ({ parts, node, ports: { clock } }) => {
+  start: ({ options, parts, node, ports: { clock } }) => {
     if (node !== undefined) spawnLoadedImages(parts, node);
+    if (node?.driver.images !== undefined)
+      spawnSupplyChecks(options.name, parts, node.images?.supply);
     return {
       prepareStop: serveImagesToZones(parts, node?.images, clock),
       resources: [

@@ -3,6 +3,7 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import { spawnLoop } from '../../../runtime/index.ts';
 import { callOwnApi } from '../../api/request/own-calls.ts';
+import { FRESH_MS, surveySupply } from '../../node/images/supply-actor.ts';
 import { ownDepartureLoop } from '../../node/maintenance/own-departure.ts';
 import { maintenances } from '../../resources/maintenance/maintenance-resource.ts';
 import { maintenanceRecordRules } from '../../resources/maintenance/maintenance-rights.ts';
@@ -18,11 +19,12 @@ const peerNamedIn =
     storedPeers(records).find((peer) => peer.name === name && peer.endedAtMs === undefined)?.peer;
 
 export const maintenanceFeature: Feature = {
-  duties: ({ parts: { store, objects }, api }) => [
+  duties: ({ parts, parts: { store, objects }, ports: { clock }, api }) => [
     maintenanceDuty({
       store,
       objects,
       tryPlacement: trialPlacement(objects.view, store.view),
+      surveySupply: (pods) => surveySupply({ ...parts, clock }, pods, FRESH_MS),
       peerNamed: peerNamedIn(store.view),
       callAs: (user) => callOwnApi(api(), user),
     }),

@@ -4,6 +4,7 @@ import { spawnLoop } from '../../../runtime/index.ts';
 import type { MachineMaintenance } from '../../node/upgrade/machine-maintenance.ts';
 import { ownRebootLoop } from '../../node/upgrade/own-reboot.ts';
 import { ownUpgradeLoop, serveReleases } from '../../node/upgrade/own-upgrade.ts';
+import { bootFactLoop, kernelRefusal, modulesAtRisk } from '../../node/upgrade/reboot-refusal.ts';
 import { membersIn } from '../../resources/health/doctor-dependencies.ts';
 import { maintenanceResources } from '../../resources/upgrade/maintenance-resources.ts';
 import { upgrades } from '../../resources/upgrade/upgrade-resource.ts';
@@ -12,14 +13,15 @@ import { maintenanceRules, rolloutDuty } from '../../zone/upgrade/rollout-duty.t
 import type { Feature, RunningPeer, StartedFeature } from '../feature.ts';
 
 function startMaintenance(
-  { parts, ports: { clock, random }, authorization }: RunningPeer,
+  { options, parts, ports: { clock, random }, authorization }: RunningPeer,
   machine: MachineMaintenance,
 ): StartedFeature {
   const deps = { ...parts, machine, clock };
-  const { boot: id, rebootRefusal: refusal, blobs } = machine;
-  parts.mesh.setFacts({ boot: { id, ...(refusal !== undefined && { refusal }) } });
+  const { blobs } = machine;
+  const risks = { node: options.name, view: parts.objects.view, machine };
+  spawnLoop(parts.system.spawn, 'boot-fact', bootFactLoop(parts.mesh, risks));
   spawnLoop(parts.system.spawn, 'own-upgrade', ownUpgradeLoop(deps));
-  spawnLoop(parts.system.spawn, 'own-reboot', ownRebootLoop(deps));
+  spawnLoop(parts.system.spawn, 'own-reboot', ownRebootLoop({ ...deps, kernelRefusal: () => kernelRefusal(risks) }));
   return {
     resources: maintenanceResources({
       ...parts,
@@ -28,6 +30,7 @@ function startMaintenance(
       random,
       isAdministrator: authorization.mayAll,
     }),
+    survey: async () => ({ lostModules: [...modulesAtRisk(risks)] }),
     prepareStop: serveReleases(deps),
   };
 }

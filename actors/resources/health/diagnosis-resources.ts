@@ -5,6 +5,7 @@ import type { ExtraRequest, ExtraResource, ExtraResources } from '../../api/extr
 import { isNodeReady } from '../../kinds/core/node-status.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { diagnose, type Diagnosis } from '../../node/health/diagnosis.ts';
+import { FRESH_MS, PERIODIC_MS } from '../../node/images/supply-actor.ts';
 import { examine, type ExaminationDependencies } from '../../node/health/examination.ts';
 import type { Finding, FindingObject } from '../../objects/health/finding.ts';
 import { firingIn, idOf } from '../../zone/health/alert.ts';
@@ -47,7 +48,7 @@ export function diagnosisResources(
     const state = `${store.status().staleMs > 0} ${nodes.map(isNodeReady).join()} ${taints.join()}`;
     const atMs = sources.clock.monotonicMs();
     if (last?.state !== state || atMs - last.atMs >= ttlMs)
-      last = { state, atMs, result: examine(doctor).then(diagnose) };
+      last = { state, atMs, result: examine(doctor, ttlMs === 0 ? FRESH_MS : PERIODIC_MS).then(diagnose) };
     return last.result;
   };
   return [

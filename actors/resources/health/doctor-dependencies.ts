@@ -14,6 +14,7 @@ import { ownZone } from '../../objects/federation/charter.ts';
 import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
 import { failoverOutlook } from '../../objects/federation/writer-status.ts';
 import { isAuxiliaryClaim } from '../../objects/storage/volume-moves.ts';
+import { imageFindings } from '../protection/image-findings.ts';
 import { survivalFindings } from '../protection/survival.ts';
 
 export const membersIn = (store: Pick<Store, 'view'>): readonly PeerRecord[] =>
@@ -21,7 +22,7 @@ export const membersIn = (store: Pick<Store, 'view'>): readonly PeerRecord[] =>
 
 interface Examiner {
   readonly system: ExaminationDependencies['system'];
-  readonly mesh: ExaminationDependencies['mesh'];
+  readonly mesh: ExaminationDependencies['mesh'] & Pick<OpenedParts['mesh'], 'memberNamed'>;
   readonly store: Pick<Store, 'status' | 'view'>;
   readonly objects: Pick<OpenedParts['objects'], 'view'>;
   readonly federation: Pick<OpenedParts['federation'], 'zones' | 'open'>;
@@ -50,7 +51,11 @@ export const examinationDependencies = (
       clock.monotonicMs(),
       clock.wallMs(),
     ),
-  survival: () => survivalFindings({ store, objects, mesh, federation, clock }),
+  survival: async (maxAgeMs) => {
+    const deps = { system, store, objects, mesh, federation, clock };
+    const found = [survivalFindings(deps, maxAgeMs), imageFindings(deps, maxAgeMs)];
+    return (await Promise.all(found)).flat();
+  },
   isOnlyCopy: ({ namespace, claim }) => {
     const primary = primaryOf(store.view, namespace);
     const isCopied =

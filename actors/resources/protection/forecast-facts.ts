@@ -2,19 +2,20 @@
 
 import { z } from 'zod';
 import type { Store, StoreView } from '../../../consensus/index.ts';
-import type { FederationLinks, Mesh } from '../../../mesh/index.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import type { FederationLinks } from '../../../mesh/index.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { isPodActive, isPodReady } from '../../kinds/pod/pod-status.ts';
 import { selectorOf } from '../../kinds/values/label-selectors.ts';
+import { FRESH_MS, surveySupply, type SupplySurveyDependencies } from '../../node/images/supply-actor.ts';
 import { ownZone, spreadOf } from '../../objects/federation/charter.ts';
 import { primaryOf, standbysOf } from '../../objects/federation/primary-record.ts';
 import { queryZones } from '../../objects/federation/zone-queries.ts';
 import { distributionOf } from '../../objects/federation/zone-records.ts';
+import type { SupplyOf } from '../../objects/images/image-supply.ts';
 import { missingImages } from '../../objects/images/node-images.ts';
-import type { Objects, ObjectView } from '../../objects/objects.ts';
+import type { ObjectView } from '../../objects/objects.ts';
 import { samplePods } from '../../objects/replication/sample-pods.ts';
 import type { TryPlacement } from '../../objects/scheduling/trial-placement.ts';
 import { geoRefusal } from '../../objects/storage/geo-volumes.ts';
@@ -27,12 +28,9 @@ import {
 } from '../../zone/federation/writers/standby-nodes.ts';
 import { trialPlacement } from '../../zone/scheduling/trial-placement.ts';
 
-export interface ForecastDependencies {
+export interface ForecastDependencies extends SupplySurveyDependencies {
   readonly store: Pick<Store, 'view' | 'status'>;
-  readonly objects: Pick<Objects, 'view'>;
-  readonly mesh: Pick<Mesh, 'self' | 'member'>;
   readonly federation: Pick<FederationLinks, 'zones' | 'open'>;
-  readonly clock: Clock;
 }
 
 /** The most replicas of one Deployment that are tried. */
@@ -63,6 +61,7 @@ export interface ForecastFacts {
   readonly view: ObjectView;
   readonly records: StoreView;
   readonly tryPlacement: TryPlacement;
+  readonly supplyOf: SupplyOf;
   /** The voters of this zone. */
   readonly voters: readonly { readonly name: string; readonly isAlive: boolean }[];
   /** Undefined for a zone that has not responded. */
@@ -173,10 +172,11 @@ export function readinessHere(
   };
 }
 
-/** Asks the other zones of these namespaces, if they are spread. */
+/** Asks the machines about the images of these namespaces, and their other zones if they are spread. */
 export async function gatherFacts(
   deps: ForecastDependencies,
   namespaces: readonly string[],
+  maxAgeMs = FRESH_MS,
 ): Promise<ForecastFacts> {
   const {
     store,
@@ -185,6 +185,8 @@ export async function gatherFacts(
   } = deps;
   const records = store.view;
   const readiness = new Map<string, ZoneReadiness>();
+  const pods = namespaces.flatMap((namespace) => view.list('Pod', namespace));
+  const supply = surveySupply(deps, pods, maxAgeMs);
   await Promise.all(
     namespaces.map(async (namespace) => {
       const { among = [], self } = spreadOf(records, namespace) ?? {};
@@ -204,6 +206,7 @@ export async function gatherFacts(
     view,
     records,
     tryPlacement: trialPlacement(view, records),
+    supplyOf: await supply,
     voters: store.status().voters.map((peer) => ({
       name: mesh.member(peer)?.facts.name ?? peer,
       isAlive: peer === mesh.self || mesh.member(peer)?.status === 'alive',

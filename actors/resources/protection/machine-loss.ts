@@ -15,6 +15,7 @@ import { isZoneLost } from '../../objects/federation/failover-records.ts';
 import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
 import { failoverCommand, failoverTarget } from '../../objects/federation/writer-status.ts';
 import { geoWorkloads } from '../../objects/federation/writer-workloads.ts';
+import { imageObstacle } from '../../objects/images/image-supply.ts';
 import { MOVE_LABEL } from '../../objects/storage/volume-moves.ts';
 import { evictionPolicy } from '../../objects/replication/eviction-policy.ts';
 import type { TrialOutcome } from '../../objects/scheduling/trial-placement.ts';
@@ -281,14 +282,15 @@ function podFates(
     const seconds = delays.get(pod)!;
     if (typeof seconds !== 'number') return { pod, ...seconds };
     const { node, why } = outcomes.get(pod.metadata.uid)!;
-    return node === undefined
-      ? {
-          pod,
-          lacksCapacity: true,
-          why: `no other machine could run it: ${why}`,
-          remedy: 'add a machine that can, or relax its requests and selectors',
-        }
-      : { pod, replacement: { node, seconds } };
+    if (node === undefined)
+      return {
+        pod,
+        lacksCapacity: true,
+        why: `no other machine could run it: ${why}`,
+        remedy: 'add a machine that can, or relax its requests and selectors',
+      };
+    const obstacle = imageObstacle(facts, pod, { machines: [machine], isLost: true });
+    return { pod, ...(obstacle ?? { replacement: { node, seconds } }) };
   });
 }
 

@@ -323,6 +323,7 @@ export async function checkSurvival(
 /** The doctor's findings about the namespaces whose goal is not met. */
 export async function survivalFindings(
   deps: ForecastDependencies,
+  maxAgeMs: number,
 ): Promise<readonly FederationProblem[]> {
   const {
     objects: { view },
@@ -338,6 +339,7 @@ export async function survivalFindings(
   const facts = await gatherFacts(
     deps,
     goals.map(({ namespace }) => namespace),
+    maxAgeMs,
   );
   const findings: FederationProblem[] = [];
   for (const { namespace, goal } of goals) {

@@ -12,13 +12,15 @@ import {
 import { hasGeoClass } from '../../objects/federation/writer-workloads.ts';
 import { distributionOf } from '../../objects/federation/zone-records.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
+import { isRefused, restartObstacle, sourceProblem } from '../../objects/images/image-supply.ts';
+import { belongsTo } from '../../objects/maintenance/workloads.ts';
 import { samplePods } from '../../objects/replication/sample-pods.ts';
 import { claimRemedy, protectCommand } from '../../objects/storage/survival-goal.ts';
 import { stoppingIn } from '../../zone/federation/distribution/stopping-workloads.ts';
 import { moveOf } from '../../zone/federation/distribution/zone-loss-forecast.ts';
 import { applicationClaims, isApplicationClaimNamed } from './claim-protection.ts';
 import type { ForecastFacts } from './forecast-facts.ts';
-import type { ClaimForecast, Forecast, WorkloadForecast } from './forecast.ts';
+import type { ClaimForecast, Explained, Forecast, WorkloadForecast } from './forecast.ts';
 
 /** A zone counts as lost after 30 s. A standby also waits for the leases of the old writers. */
 const REPLICAS_SECONDS = 35;
@@ -34,17 +36,39 @@ interface Failover {
   readonly seconds: number | undefined;
 }
 
+/** Why a zone that lacks these images could not pull them. Its pods have the same logins as those of this zone. */
+function pullObstacle(
+  { view, supplyOf }: ForecastFacts,
+  about: About,
+  missing: readonly string[],
+): Explained | undefined {
+  const pod = view
+    .list('Pod', about.namespace)
+    .find((one) => belongsTo(one, about) && supplyOf(one) !== undefined);
+  if (pod === undefined) return undefined;
+  const obstacles = supplyOf(pod)!.images.map((supply) =>
+    missing.includes(supply.image) && (isRefused(supply) || supply.source === 'local')
+      ? sourceProblem(about.namespace, supply)
+      : restartObstacle(pod, supply),
+  );
+  return obstacles.find((obstacle) => obstacle !== undefined);
+}
+
 /** A workload whose pods fail over to other zones, as far as those can run them. */
 function afterFailover(
-  { readinessOf }: ForecastFacts,
+  facts: ForecastFacts,
   about: About,
   { lost, to, seconds }: Failover,
 ): WorkloadForecast {
   const offers = to.map((zone) => ({
     zone,
-    ...readinessOf(zone, about.namespace)?.afterLossOf[lost]?.[`${about.kind}/${about.name}`],
+    ...facts.readinessOf(zone, about.namespace)?.afterLossOf[lost]?.[`${about.kind}/${about.name}`],
   }));
   const unfit = offers.find(({ why }) => why !== undefined);
+  const fit = offers.find(({ canRun }) => canRun !== false);
+  const noImage = fit && pullObstacle(facts, about, fit.missingImages ?? []);
+  if (noImage !== undefined)
+    return { ...about, outcome: seconds === undefined ? 'shrinks' : 'stops', ...noImage };
   const problem =
     to.length === 0
       ? { why: 'no other zone of its namespace is open', remedy: 'skein zones shows their state' }
@@ -54,7 +78,6 @@ function afterFailover(
         };
   if (seconds === undefined)
     return { ...about, outcome: problem === undefined ? 'continues' : 'shrinks', to, ...problem };
-  const fit = offers.find(({ canRun }) => canRun !== false);
   return fit === undefined
     ? { ...about, outcome: 'stops', ...problem }
     : {

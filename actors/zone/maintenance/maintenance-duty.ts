@@ -7,7 +7,9 @@ import {
   type Compare,
 } from '../../../consensus/index.ts';
 import type { Clock, LoopDefinition, Result } from '../../../runtime/index.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 import { withSurgeMark } from '../../kinds/pod/surge-mark.ts';
+import { imageObstacle, type SupplyOf } from '../../objects/images/image-supply.ts';
 import {
   performThroughApi,
   readThroughApi,
@@ -47,6 +49,7 @@ export interface MaintenanceSources {
   readonly store: Pick<Store, 'view' | 'watch' | 'barrier'>;
   readonly objects: Objects;
   readonly tryPlacement: TryPlacement;
+  readonly surveySupply: (pods: readonly Stored<'Pod'>[]) => Promise<SupplyOf>;
   /** The id of the present member with this name. */
   readonly peerNamed: (name: string) => string | undefined;
   /** Calls this peer's API as the user. */
@@ -83,6 +86,19 @@ function createHost(
     return { hasLeft: peerNamed(name) === undefined, failure: isOwn ? request.failure : undefined };
   };
 
+  /** Only the phases from which a drain begins need the images. */
+  const imageFacts = async (maintenance: Maintenance): Promise<Partial<ClusterFacts>> => {
+    const { phase, spec } = maintenance;
+    if (!['checking', 'cordoning', 'moving-volumes'].includes(phase)) return {};
+    const { view } = objects;
+    const names = phase === 'checking' ? spec.machines : [presentMachine(maintenance)];
+    const supplyOf = await sources.surveySupply(names.flatMap((name) => view.podsOnNode(name)));
+    const facts = { view, records, tryPlacement, supplyOf };
+    return {
+      imageObstacle: (pod, machines) => imageObstacle(facts, pod, { machines, isLost: false }),
+    };
+  };
+
   const requestDeparture = async (
     { id, user, spec }: Maintenance,
     name: string,
@@ -110,6 +126,7 @@ function createHost(
     nowMs: () => clock.wallMs(),
     write: (success) => commit([], success),
     observe: async (maintenance) => {
+      const images = await imageFacts(maintenance);
       const api = await readThroughApi(
         callAs(maintenance.user),
         maintenance,
@@ -117,6 +134,7 @@ function createHost(
       );
       return {
         ...api,
+        ...images,
         ...viewFacts(objects.view),
         surge: 'mark',
         unplaceable: (pods) =>

@@ -76,6 +76,7 @@ export async function pullImage(
   const startedAtMs = clock.monotonicMs();
   const credentials = pullCredentials(pod, image, objects);
   let problem = '';
+  let isRefused = false;
   for (const shown of credentials.length === 0 ? [undefined] : credentials) {
     const pulled = await driver.images!.pull(reference, shown, policy === 'Always');
     if (pulled.ok) {
@@ -83,6 +84,17 @@ export async function pullImage(
       return { type: 'image-pulled', name, image: pulled.value, tookMs };
     }
     problem = pulled.error.message;
+    isRefused = ['unauthorized', 'not-found'].includes(pulled.error.code);
+  }
+  // With `Always`, the registry decides at each start: that is how access is revoked.
+  const shared =
+    isRefused && policy !== 'Always'
+      ? await driver.images!.pullFromPeers?.(reference, credentials)
+      : undefined;
+  if (shared !== undefined) {
+    const warning = `using another machine's copy of an image that its registry no longer supplies (${problem})`;
+    const tookMs = clock.monotonicMs() - startedAtMs;
+    return { type: 'image-pulled', name, image: { ...shared, warning }, tookMs };
   }
   return { type: 'container-refused', name, reason: 'ErrImagePull', message: problem };
 }

@@ -5,12 +5,10 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import type { RegistryCredentials } from '../../../objects/images/image-store.ts';
 import { credentialsIn } from '../../../objects/images/registry-secrets.ts';
 
-/** The credentials for an image, the most specific first, without duplicates. */
-export function pullCredentials(
+export function pullSecrets(
   pod: Stored<'Pod'>,
-  image: string,
   objects: Pick<ObjectView, 'get'>,
-): readonly RegistryCredentials[] {
+): readonly Stored<'Secret'>[] {
   const namespace = pod.metadata.namespace;
   const account = objects.get(
     'ServiceAccount',
@@ -18,9 +16,15 @@ export function pullCredentials(
     pod.spec?.serviceAccountName ?? 'default',
   );
   const named = [...(pod.spec?.imagePullSecrets ?? []), ...(account?.imagePullSecrets ?? [])];
-  const secrets = named.flatMap(({ name = '' }) => objects.get('Secret', namespace, name) ?? []);
-  return credentialsIn(secrets, image);
+  return named.flatMap(({ name = '' }) => objects.get('Secret', namespace, name) ?? []);
 }
+
+/** The credentials for an image, the most specific first, without duplicates. */
+export const pullCredentials = (
+  pod: Stored<'Pod'>,
+  image: string,
+  objects: Pick<ObjectView, 'get'>,
+): readonly RegistryCredentials[] => credentialsIn(pullSecrets(pod, objects), image);
 
 /** The names of the pod's missing pull secrets. */
 export const missingPullSecrets = (

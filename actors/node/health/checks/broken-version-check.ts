@@ -39,3 +39,25 @@ export const brokenVersionCheck: Check = ({ peers, engineVersions }) =>
         remedy: `upgrade to ${engine} ${line}.${fixedIn[line]} or later, unless your distribution has backported the fix`,
       }));
   });
+
+/**
+ * containerd issue 12886, and pull request 13905. No release is known to have the fix, so the note names no version,
+ * and says how to test the machine.
+ */
+export const execSignalCheck: Check = ({ peers }) => {
+  const names = peers.flatMap(({ name, machine }) =>
+    machine?.stacksExecLabels === true ? name : [],
+  );
+  if (names.length === 0) return [];
+  return [
+    {
+      check: 'engine',
+      severity: 'note',
+      peers: names,
+      about: 'exec signals',
+      sentence: `on ${names.join(', ')}, containerd's AppArmor profile may deny signals among the processes of exec and of health checks, which breaks programs such as timeout and nslookup`,
+      remedy:
+        "if skein exec POD -- sh -c 'sleep 9 & kill $!' is denied, see docs/guides/providers.md",
+    },
+  ];
+};

@@ -1,5 +1,6 @@
-// Finds machines whose kernel lacks what containers need.
+// Finds machines whose kernel lacks what containers need, or whose next kernel lacks what their volumes need.
 
+import { lostModuleText } from '../../../objects/storage/next-kernel.ts';
 import type { Check } from '../examination.ts';
 
 export const kernelCheck: Check = ({ peers }) =>
@@ -15,3 +16,14 @@ export const kernelCheck: Check = ({ peers }) =>
       },
     ];
   });
+
+export const nextKernelCheck: Check = ({ peers }) =>
+  peers.flatMap(({ name, machine }) =>
+    (machine?.lostModules ?? []).map((lost) => ({
+      check: 'kernel',
+      severity: 'fault',
+      peers: [name],
+      sentence: `${name}'s ${lostModuleText(lost)}`,
+      remedy: `before it reboots, ${lost.remedy}`,
+    })),
+  );

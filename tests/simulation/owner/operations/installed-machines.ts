@@ -1,5 +1,6 @@
 // Gives simulated machines what `skein install` gives real ones: images, all storage classes, moves, reboots and upgrades.
 
+import type { LostModule } from '../../../../actors/objects/storage/next-kernel.ts';
 import { zoneHttpAdapter } from '../../../../actors/api/http/zone-http-adapter.ts';
 import type { MachineMaintenance } from '../../../../actors/node/upgrade/machine-maintenance.ts';
 import { leaveZone } from '../../../../actors/peer/leaving.ts';
@@ -48,6 +49,8 @@ export interface InstalledMachine {
   isOn: boolean;
   /** Whether systemd refuses to reboot, as with an inhibitor lock. */
   refusesReboots: boolean;
+  /** What its next kernel lacks. */
+  lostModules?: readonly LostModule[];
   /** Whether copies to its volumes fail for lack of space. */
   isFull: boolean;
   /** The reboots that its peer has begun. */
@@ -148,6 +151,7 @@ export function createInstalledMachines(
 
   const maintenanceOf = (member: Member): MachineMaintenance => ({
     rebootRefusal: undefined,
+    lostModules: () => of(member).lostModules ?? [],
     upgradeRefusal: undefined,
     architecture: 'x64',
     boot: `${member.name}/${of(member).boots}`,
