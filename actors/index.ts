@@ -115,6 +115,7 @@ export { isAuxiliaryClaim } from './objects/storage/volume-moves.ts';
 export { CLAIM_ZONES } from './objects/federation/claim-zones.ts';
 export { UNDELETED_CLAIM, undeletedVolumeName } from './objects/storage/volume-trash.ts';
 export { USEFUL_LIMIT_MS } from './objects/federation/writer-status.ts';
+export { isPrivate } from './objects/routing/machine-ports.ts';
 export { moduleRemedyHere } from './node/storage/kernel-modules.ts';
 /** @public Released packages export these. */
 export type { ClaimForecast, Forecast, WorkloadForecast } from './resources/protection/forecast.ts';

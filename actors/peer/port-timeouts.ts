@@ -57,6 +57,7 @@ const DRIVER: PortGuards<ContainerDriver> = {
 const IMAGES: PortGuards<ImageStore> = {
   find: QUERY,
   pull: TRANSFER,
+  pullFromPeers: TRANSFER,
   list: QUERY,
   remove: CHANGE,
   usage: QUERY,

@@ -1,6 +1,6 @@
 // Creates the join token and the cloud-init user data with which ephemeral machines join a zone.
 
-import type { NewTokenStatus } from '../../actors/index.ts';
+import { isPrivate, type NewTokenStatus } from '../../actors/index.ts';
 import { formatHostPort, parseToken, tokenKey } from '../../mesh/index.ts';
 import { unwrap } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
@@ -23,6 +23,8 @@ export interface CloudInit {
   readonly userData: string;
   readonly tokenId: string;
   readonly expiresAt: string;
+  /** The addresses at which new machines look for the zone, if none of them is public. */
+  readonly privateAddresses: readonly string[] | undefined;
 }
 
 /** Voters and learners know the token, and are the machines most likely to stay. */
@@ -65,5 +67,7 @@ export async function createUserData(
   }
   const downloadKey = `${id}.${Buffer.from(tokenKey(secret).publicKey).toString('base64')}`;
   const userData = userDataOf({ peers, authority, token, downloadKey, flags });
-  return { userData, tokenId: id, expiresAt };
+  const hosts = peers.map(({ api }) => new URL(api).hostname.replaceAll(/[[\]]/g, ''));
+  const privateAddresses = hosts.every(isPrivate) ? hosts : undefined;
+  return { userData, tokenId: id, expiresAt, privateAddresses };
 }

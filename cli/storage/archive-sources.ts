@@ -1,17 +1,28 @@
 // Reads a local folder or a tar archive for an import, and refuses the files of a running database.
 
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { accessSync, constants, lstatSync, readdirSync, statSync } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  existsSync,
+  lstatSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+} from 'node:fs';
 import { basename } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { refused } from '../shell/failure.ts';
 import type { ArchiveSource } from './claim-transfer.ts';
+import { hasRealOwners, ownerFlags, type FileOwner } from './file-owners.ts';
 import { fileIdOf, findWriter } from './folder-writers.ts';
 import { checkedArchive, type TarEntry } from './tar-entries.ts';
 
 const BLOCK_BYTES = 512;
+const MOUNTS = '/proc/self/mounts';
 const STDERR_LIMIT = 4_096;
 const STOP_ADVICE =
   'A copy of a running database is damaged. Stop it, for example with `docker compose stop`, and retry.';
@@ -57,6 +68,14 @@ function listFolder(folder: string): Listing {
   return { files, entries, digest: hash.digest('hex') };
 }
 
+/** sudo-rs ignores `-E`, so the variables that find the program and the user's login are named. */
+function sudoCommand(): string {
+  const names = Object.keys(process.env).filter((name) =>
+    /^(PATH|HOME|KUBECONFIG|SKEIN_\w+)$/.test(name),
+  );
+  return ['sudo env', ...names.toSorted().map((name) => `"${name}=$${name}"`)].join(' ');
+}
+
 /** Throws unless all of the folder can be read, and nothing writes to it. */
 function quietListing(folder: string, shown: string): Listing {
   let listing: Listing;
@@ -66,7 +85,7 @@ function quietListing(folder: string, shown: string): Listing {
     const { code, message } = error as NodeJS.ErrnoException;
     const remedy =
       code === 'EACCES'
-        ? 'Containers often write as another user: run this command with `sudo -E`.'
+        ? `Containers often write as another user: run this command as root, with \`${sudoCommand()} skein …\`.`
         : 'Stop the programs that write to it, and retry.';
     throw refused(`Cannot read ${shown}: ${message}. ${remedy}`);
   }
@@ -77,10 +96,15 @@ function quietListing(folder: string, shown: string): Listing {
 }
 
 /** This computer's `tar` keeps hard links, and names in any encoding. */
-async function* packFolder(folder: string, shown: string): AsyncGenerator<Uint8Array> {
+async function* packFolder(
+  folder: string,
+  shown: string,
+  owner: FileOwner | undefined,
+): AsyncGenerator<Uint8Array> {
   // Without COPYFILE_DISABLE, macOS adds a file for the attributes of each file.
   const env = { ...process.env, COPYFILE_DISABLE: '1', TAR_OPTIONS: '' };
-  const child = spawn('tar', ['--numeric-owner', '-cf', '-', '.'], {
+  const flags = owner && ownerFlags(String(spawnSync('tar', ['--version']).stdout), owner);
+  const child = spawn('tar', ['--numeric-owner', ...(flags ?? []), '-cf', '-', '.'], {
     cwd: folder,
     env,
     stdio: ['ignore', 'pipe', 'pipe'],
@@ -107,10 +131,12 @@ async function* packFolder(folder: string, shown: string): AsyncGenerator<Uint8A
 export function folderSource(folder: string, shown: string): ArchiveSource {
   const { entries, digest } = quietListing(folder, shown);
   const blocks = entries.reduce((sum, one) => sum + 1 + Math.ceil(one.sizeBytes / BLOCK_BYTES), 0);
+  const mounts = existsSync(MOUNTS) ? readFileSync(MOUNTS, 'utf8') : '';
   return {
     sizeBytes: blocks * BLOCK_BYTES,
-    async *read(): AsyncGenerator<Uint8Array> {
-      yield* packFolder(folder, shown);
+    lacksOwners: !hasRealOwners(process.platform, mounts, realpathSync(folder)),
+    async *read(owner): AsyncGenerator<Uint8Array> {
+      yield* packFolder(folder, shown, owner);
       if (quietListing(folder, shown).digest !== digest)
         throw refused(`${shown} changed while it was copied. ${STOP_ADVICE}`);
     },

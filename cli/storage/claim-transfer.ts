@@ -4,14 +4,20 @@
 // arrived, so a failed import leaves the volume as it was.
 
 import { PassThrough, type Writable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { refused } from '../shell/failure.ts';
+import type { FileOwner } from './file-owners.ts';
+import { ownerIn } from './tar-entries.ts';
 import type { TransferPod } from './transfer-pod.ts';
 
 /** A tar archive. Its stream throws unless the archive is complete and consistent. */
 export interface ArchiveSource {
   readonly sizeBytes: number | undefined;
-  readonly read: () => AsyncIterable<Uint8Array>;
+  /** Set for a folder whose owners mean nothing to containers. */
+  readonly lacksOwners?: boolean;
+  /** A folder's files all get `owner`, if it is given. */
+  readonly read: (owner?: FileOwner) => AsyncIterable<Uint8Array>;
 }
 
 const STAGING = '.skein-import-';
@@ -60,6 +66,16 @@ export async function hasFiles(pod: TransferPod): Promise<boolean> {
   const { code, error } = await pod.run(REFUSE_FILES, []);
   if (code !== 0 && code !== HAS_FILES) throw refused(`Cannot read the volume: ${error}`);
   return code === HAS_FILES;
+}
+
+/** The owner of the volume's top directory. The pod's only program that shows it is `tar`. */
+export async function volumeOwner(pod: TransferPod): Promise<FileOwner> {
+  const out = new PassThrough();
+  const archive = buffer(out);
+  const script = 'tar --numeric-owner --no-recursion -cf - .';
+  const { code, error } = await pod.run(script, [], { out }).finally(() => out.end());
+  if (code !== 0) throw refused(`Cannot read the volume: ${error || `exit code ${code}`}.`);
+  return ownerIn(await archive);
 }
 
 async function receive(

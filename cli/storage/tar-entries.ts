@@ -1,6 +1,7 @@
 // Follows the headers of a tar stream. `tar` itself accepts an archive that is cut off between two files.
 
 import { refused } from '../shell/failure.ts';
+import type { FileOwner } from './file-owners.ts';
 
 const BLOCK_BYTES = 512;
 /** The types of headers whose content describes the next entry: pax records, and GNU's long name. */
@@ -15,11 +16,18 @@ export interface TarEntry {
 const textAt = (block: Buffer, start: number, length: number): string =>
   block.toString('utf8', start, start + length).split('\0')[0]!;
 
-/** Octal digits, or a binary number for 8 GiB and more. */
-const sizeOf = (header: Buffer): number =>
-  header[124] === 0x80
-    ? header.readUIntBE(130, 6)
-    : Number.parseInt(textAt(header, 124, 12), 8) || 0;
+/** Octal digits, or a binary number if those would not fit. */
+const numberAt = (header: Buffer, start: number, length: number): number =>
+  header[start] === 0x80
+    ? header.readUIntBE(start + length - 6, 6)
+    : Number.parseInt(textAt(header, start, length), 8) || 0;
+
+const sizeOf = (header: Buffer): number => numberAt(header, 124, 12);
+
+export const ownerIn = (header: Buffer): FileOwner => ({
+  uid: numberAt(header, 108, 8),
+  gid: numberAt(header, 116, 8),
+});
 
 function hasChecksum(header: Buffer): boolean {
   const sum = header.reduce((total, byte, at) => total + (at >= 148 && at < 156 ? 32 : byte), 0);

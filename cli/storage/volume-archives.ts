@@ -5,7 +5,14 @@ import { resolve } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { hasFiles, type ArchiveSource, exportArchive, importArchive } from './claim-transfer.ts';
+import {
+  hasFiles,
+  type ArchiveSource,
+  exportArchive,
+  importArchive,
+  volumeOwner,
+} from './claim-transfer.ts';
+import type { FileOwner } from './file-owners.ts';
 import { COMPLETE, contentPatch } from './content-state.ts';
 import type { NamedClaim } from './claim-pods.ts';
 import type { OperationContext } from '../client/session.ts';
@@ -63,12 +70,14 @@ export interface ImportOptions {
   readonly source: ArchiveSource;
   /** Without it, a volume that has files is refused. */
   readonly replaces: boolean;
+  /** For the files of a folder. Default: their own owners, or the volume's if they have none. */
+  readonly owner?: FileOwner | undefined;
 }
 
 export async function importVolume(
   context: OperationContext,
   claim: NamedClaim,
-  { source, replaces }: ImportOptions,
+  { source, replaces, owner }: ImportOptions,
 ): Promise<void> {
   const { client, terminal } = context;
   await withTransferPod(await targetOf(context, claim, false), async (pod) => {
@@ -76,9 +85,15 @@ export async function importVolume(
       throw refused(
         `Volume ${claim.name} has files. Add --replace to delete them; \`skein volumes export\` saves them first.`,
       );
+    const inherited =
+      owner === undefined && source.lacksOwners === true ? await volumeOwner(pod) : undefined;
+    if (inherited !== undefined)
+      terminal.err(
+        `The files get the volume's owner, ${inherited.uid}:${inherited.gid}, because containers do not see theirs. --owner names another.\n`,
+      );
     await importArchive(
       pod,
-      withProgressBar(source.read(), terminal, claim.name, source.sizeBytes),
+      withProgressBar(source.read(owner ?? inherited), terminal, claim.name, source.sizeBytes),
     );
   });
   await client.api

@@ -77,8 +77,25 @@ describe('alerts from the command line', () => {
       await skein('to', 'https://ntfy.test/other'),
       /The receiver ntfy or its Secret already exists/,
     );
-    assert.match(await skein('to', 'https://away.test/'), /failed to notify webhook: nobody there/);
+    assert.match(
+      await skein('to', 'https://away.test/'),
+      /failed to notify webhook: nobody there\nThe receiver stays.*skein delete alertreceiver webhook/,
+    );
     assert.match(await skein('test', 'nobody'), /there is no AlertReceiver "nobody"/);
+  });
+
+  it("go to Discord in Slack's format, with the URL as a secret, and not to Telegram", async () => {
+    await skein('to', 'https://discord.com/api/webhooks/1/hidden?thread_id=2');
+    const { type, url } = told.at(-1)!.receiver;
+    assert.deepEqual(
+      [type, url.pathname + url.search],
+      ['slack', '/api/webhooks/1/hidden/slack?thread_id=2'],
+    );
+    const telegram = await skein('to', 'https://api.telegram.org/bot1:hidden/sendMessage');
+    assert.match(telegram, /Telegram accepts none/);
+    const { out } = await api.skein(['get', 'alertreceivers', '-o', 'yaml']);
+    assert.doesNotMatch(out, /hidden/);
+    assert.equal((await api.skein(['delete', 'alertreceiver', 'slack'])).code, 0);
   });
 
   it('are listed with their age, cause, remedy and notified receivers', async () => {

@@ -1,6 +1,7 @@
 // What the CLI shows about replicas in several zones: why they are where they are, and the effects of evacuating a
 // zone.
 
+import assert from 'node:assert/strict';
 import { doesNotMatch, equal, match } from 'node:assert/strict';
 import { evacuations } from '../../actors/resources/federation/evacuation-resource.ts';
 import { explanations } from '../../actors/resources/scheduling/explanation-resource.ts';
@@ -57,7 +58,8 @@ describe('replicas in several zones, from the command line', () => {
     const clock = createSystemClock();
     const federation = standaloneLinks;
     const mesh = { self: 'self', member: () => undefined, memberNamed: () => undefined };
-    const parts = { store, objects, mesh, clock, federation, charter: { change } };
+    const system = { ask: () => assert.fail('no pod has an image'), ref: () => assert.fail() };
+    const parts = { system, store, objects, mesh, clock, federation, charter: { change } };
     const federate = () => Promise.reject(new Error('not in this test'));
     const listed = zones({ ...parts, zone: 'paris', ownStatus: () => undefined, federate });
     api = await startApiServer({

@@ -172,20 +172,23 @@ export interface ExaminationDependencies {
 }
 
 /** `maxAgeMs` is the age up to which the verdicts of registries are reused. */
-export async function examine({
-  system,
-  mesh,
-  clock,
-  view,
-  register,
-  backup,
-  losses,
-  federation,
-  survival,
-  isOnlyCopy = () => true,
-  rollbacks,
-  proxy,
-}: ExaminationDependencies, maxAgeMs = PERIODIC_MS): Promise<Examination> {
+export async function examine(
+  {
+    system,
+    mesh,
+    clock,
+    view,
+    register,
+    backup,
+    losses,
+    federation,
+    survival,
+    isOnlyCopy = () => true,
+    rollbacks,
+    proxy,
+  }: ExaminationDependencies,
+  maxAgeMs = PERIODIC_MS,
+): Promise<Examination> {
   const ask = async ({ peer }: Member): Promise<ExaminedPeer | UnreachablePeer> => {
     const askedMs = clock.wallMs();
     const ref = system.ref<DoctorMessage>(formatAddress({ peer, path: doctorProtocol.path }));

@@ -22,6 +22,7 @@ const configSchema = z.object({
   ExposedPorts: z.record(z.string(), z.unknown()).nullish(),
   Entrypoint: z.array(z.string()).nullish(),
   Cmd: z.array(z.string()).nullish(),
+  User: z.string().nullish(),
 });
 export type ImageConfig = z.infer<typeof configSchema>;
 

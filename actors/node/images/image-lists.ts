@@ -60,7 +60,10 @@ export async function listImages(
 }
 
 /** Other peers ask for an image by a digest, and need all of its blobs. */
-export async function canServe({ digests }: HeldImage, open: EngineContent['open']): Promise<boolean> {
+export async function canServe(
+  { digests }: HeldImage,
+  open: EngineContent['open'],
+): Promise<boolean> {
   for (const digest of new Set(digests.map((name) => name.slice(name.indexOf('@') + 1)))) {
     const missing = await missingBlobs({ open }, digest);
     if (!missing.ok || missing.value.length > 0) return false;

@@ -126,7 +126,9 @@ async function hasOtherCopy(
 }
 
 /** Replicates loaded images, and tells other peers which images this one has. */
-function serveImages(deps: SharedImagesDependencies): Omit<SharedImages, 'images' | 'problem' | 'supply'> {
+function serveImages(
+  deps: SharedImagesDependencies,
+): Omit<SharedImages, 'images' | 'problem' | 'supply'> {
   const { engine, mesh, store, loadedBlobs, clock } = deps;
   const loaded = (): readonly LoadedImage[] => keptImages(deps.view, store.view);
   const fetchBlob = createBlobFetcher(loadedBlobs, [

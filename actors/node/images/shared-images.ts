@@ -256,13 +256,13 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
     },
     pullFromPeers: async (image, credentials) => {
       const reference = parseImageReference(image);
-      if (reference === undefined || options.loaded(image) !== undefined) return undefined;
-      const location = await locate(reference);
-      const last = location.isEngineOnly === true ? undefined : known(image, location.via);
+      const isOfRegistry = reference !== undefined && options.loaded(image) === undefined;
+      const location = isOfRegistry ? await locate(reference) : undefined;
+      const last = location?.isEngineOnly === false ? known(image, location.via) : undefined;
       const shown = [...credentials, options.lent(image)];
-      if (last === undefined || !shown.some((one) => isOpenTo(last, one?.source))) return undefined;
-      const given = await pullDigest(image, last.digest, location, true);
-      return given.ok ? given.value : undefined;
+      return last !== undefined && shown.some((one) => isOpenTo(last, one?.source))
+        ? pullDigest(image, last.digest, location!, true)
+        : failed(new SkeinError('unauthorized', `this pod has had no access to image ${image}`));
     },
     pull: async (image, own, mustBeNew = false) => {
       const shown = own ?? options.lent(image);

@@ -17,7 +17,12 @@ export interface OwnRebootDependencies {
   readonly kernelRefusal: () => string | undefined;
 }
 
-export function ownRebootLoop({ store, mesh, machine, kernelRefusal }: OwnRebootDependencies): LoopDefinition {
+export function ownRebootLoop({
+  store,
+  mesh,
+  machine,
+  kernelRefusal,
+}: OwnRebootDependencies): LoopDefinition {
   const revisionOfRequest = (): number | undefined => store.view.get(rebootRecord.key)?.modRevision;
   const openRequest = (): ReturnType<typeof rebootRecord.read> => {
     const request = rebootRecord.read(store.view);

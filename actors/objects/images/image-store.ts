@@ -57,12 +57,12 @@ export interface ImageStore {
   ) => Promise<Result<PulledImage>>;
   /**
    * Gets an image that its registry now refuses from other machines, if the registry has once accepted one of these
-   * credentials for it. Undefined if it has not, or if no machine serves the image.
+   * credentials for it. The error is unauthorized if it has not.
    */
   readonly pullFromPeers?: (
     image: string,
     credentials: readonly RegistryCredentials[],
-  ) => Promise<HeldImage | undefined>;
+  ) => Promise<Result<HeldImage>>;
   readonly list: () => Promise<Result<readonly HeldImage[]>>;
   /** Also succeeds when the image does not exist. */
   readonly remove: (id: string) => Promise<Result<void>>;

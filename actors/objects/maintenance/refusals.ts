@@ -51,7 +51,8 @@ export function requestRefusal(
   facts: MaintenanceFacts,
 ): string | undefined {
   const { spec } = maintenance;
-  if (spec.type === 'reboot') return rebootRefusal(maintenance, facts) ?? drainRefusal(spec, spec.machines, facts);
+  if (spec.type === 'reboot')
+    return rebootRefusal(maintenance, facts) ?? drainRefusal(spec, spec.machines, facts);
   const unknown = spec.machines.find((name) => nodeNamed(facts, name) === undefined);
   if (spec.type === 'drain' && unknown !== undefined) return `nodes "${unknown}" not found`;
   const others = otherNodes(maintenance, facts).map(({ metadata }) => metadata.name);

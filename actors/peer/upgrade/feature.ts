@@ -21,7 +21,11 @@ function startMaintenance(
   const risks = { node: options.name, view: parts.objects.view, machine };
   spawnLoop(parts.system.spawn, 'boot-fact', bootFactLoop(parts.mesh, risks));
   spawnLoop(parts.system.spawn, 'own-upgrade', ownUpgradeLoop(deps));
-  spawnLoop(parts.system.spawn, 'own-reboot', ownRebootLoop({ ...deps, kernelRefusal: () => kernelRefusal(risks) }));
+  spawnLoop(
+    parts.system.spawn,
+    'own-reboot',
+    ownRebootLoop({ ...deps, kernelRefusal: () => kernelRefusal(risks) }),
+  );
   return {
     resources: maintenanceResources({
       ...parts,

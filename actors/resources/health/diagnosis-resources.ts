@@ -48,7 +48,11 @@ export function diagnosisResources(
     const state = `${store.status().staleMs > 0} ${nodes.map(isNodeReady).join()} ${taints.join()}`;
     const atMs = sources.clock.monotonicMs();
     if (last?.state !== state || atMs - last.atMs >= ttlMs)
-      last = { state, atMs, result: examine(doctor, ttlMs === 0 ? FRESH_MS : PERIODIC_MS).then(diagnose) };
+      last = {
+        state,
+        atMs,
+        result: examine(doctor, ttlMs === 0 ? FRESH_MS : PERIODIC_MS).then(diagnose),
+      };
     return last.result;
   };
   return [

@@ -36,7 +36,7 @@ export function podImageResource(
     singular: 'podimage',
     kind,
     description:
-      "The `VOLUME`s, `HEALTHCHECK`, `EXPOSE`, `ENTRYPOINT`, `CMD` and architectures of the image of a pod's first container. The name is " +
+      "The `VOLUME`s, `HEALTHCHECK`, `EXPOSE`, `ENTRYPOINT`, `CMD`, `USER` and architectures of the image of a pod's first container. The name is " +
       'that of the pod, whose machine must have pulled the image with containerd.',
     namespaced: true,
     isUnlisted: true,

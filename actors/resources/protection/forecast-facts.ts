@@ -8,7 +8,11 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { isPodActive, isPodReady } from '../../kinds/pod/pod-status.ts';
 import { selectorOf } from '../../kinds/values/label-selectors.ts';
-import { FRESH_MS, surveySupply, type SupplySurveyDependencies } from '../../node/images/supply-actor.ts';
+import {
+  FRESH_MS,
+  surveySupply,
+  type SupplySurveyDependencies,
+} from '../../node/images/supply-actor.ts';
 import { ownZone, spreadOf } from '../../objects/federation/charter.ts';
 import { primaryOf, standbysOf } from '../../objects/federation/primary-record.ts';
 import { queryZones } from '../../objects/federation/zone-queries.ts';

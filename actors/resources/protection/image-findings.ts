@@ -72,7 +72,9 @@ export async function imageFindings(
   const lasting = view
     .list('Pod')
     .filter((pod) => isServing(pod) && (pod.spec?.restartPolicy ?? 'Always') === 'Always');
-  const byWorkload = new Map(lasting.map((pod) => [JSON.stringify(workloadOf({ view }, pod)), pod]));
+  const byWorkload = new Map(
+    lasting.map((pod) => [JSON.stringify(workloadOf({ view }, pod)), pod]),
+  );
   const pods = [...byWorkload.values()].slice(0, WORKLOADS_LIMIT);
   const supplyOf = await surveySupply(deps, pods, maxAgeMs);
   const facts = { view, records, tryPlacement: trialPlacement(view, records), supplyOf };

@@ -13,8 +13,9 @@ import {
   PENDING,
 } from '../../storage/content-state.ts';
 import { withTransferPod } from '../../storage/transfer-pod.ts';
-import type { DataFolder, KubeObject } from '../translate/context.ts';
+import type { AppService, DataFolder, KubeObject } from '../translate/context.ts';
 import { mountSetting } from '../translate/extension.ts';
+import { folderOwner } from './folder-owner.ts';
 import type { ProjectObjects } from './project-objects.ts';
 
 /** Only a recorded success counts: whatever else has happened to the claim, its copy is still due. */
@@ -57,6 +58,8 @@ export function staleCopyWarning(
 
 export interface FolderCopy {
   readonly objects: ProjectObjects;
+  /** Those that may mount the folder. */
+  readonly services: readonly AppService[];
   readonly placement: Pick<PodSpec, 'affinity' | 'volumes'>;
   readonly interrupted: AbortSignal;
   readonly terminal: Terminal | undefined;
@@ -65,10 +68,14 @@ export interface FolderCopy {
 /** Never replaces files: they may be all that is left of the data. */
 export async function copyFolder(
   { path, shown, claim: { metadata } }: DataFolder,
-  { objects: { client, namespace }, placement, interrupted, terminal }: FolderCopy,
+  { objects, services, placement, interrupted, terminal }: FolderCopy,
 ): Promise<void> {
   const claim = metadata.name;
-  const { read, sizeBytes } = folderSource(path, shown);
+  const { client, namespace } = objects;
+  const { read, sizeBytes, lacksOwners } = folderSource(path, shown);
+  const { owner, warning } =
+    lacksOwners === true ? await folderOwner(objects, services, claim, interrupted) : {};
+  if (warning !== undefined) terminal?.err(`Warning: ${warning}\n`);
   await withTransferPod({ client, namespace, claim, interrupted, placement }, async (pod) => {
     if (await hasFiles(pod))
       throw refused(
@@ -76,7 +83,7 @@ export async function copyFolder(
       );
     await importArchive(
       pod,
-      terminal ? withProgressBar(read(), terminal, shown, sizeBytes) : read(),
+      terminal ? withProgressBar(read(owner), terminal, shown, sizeBytes) : read(owner),
     );
   });
   terminal?.out(`copied ${shown} into volume ${claim}\n`);

@@ -24,9 +24,19 @@ import {
 import { isServing } from './image-pulls.ts';
 import { isPullDue, readKnownImages, rememberImages, type KnownImage } from './known-images.ts';
 import type { ProjectObjects } from './project-objects.ts';
-import { findLogin, loginSecretName, storedLogins, storeLogin } from './registry-login.ts';
+import {
+  findLogin,
+  loginLifetime,
+  loginSecretName,
+  storedLogins,
+  storeLogin,
+} from './registry-login.ts';
 
 const PULLS_LIMIT = 6;
+/** A pod's status has only the text of the registry's response. */
+const RATE_LIMITED = /\bstatus 429\b|too ?many ?requests/i;
+const RATE_LIMIT_ADVICE =
+  'The registry limits the rate of pulls. Deploy again later, or raise the limit: run `docker login` and add --with-registry-auth, or name a mirror with `skein images set --mirror`.';
 
 export interface Resolution {
   readonly objects: ProjectObjects;
@@ -132,6 +142,11 @@ async function offerLogin(
       remedy: `If the image is private, add --with-registry-auth to store your login for ${server} in the cluster`,
     };
   await storeLogin(objects, login);
+  const lifetime = loginLifetime(login);
+  if (lifetime !== undefined)
+    terminal.err(
+      `Warning: the login for ${server} expires ${lifetime}. After that, only machines that have an image can supply it. Give the machines a credential provider, or use a lasting token: see "Private images" in docs/guides/images.md.\n`,
+    );
   return 'stored';
 }
 
@@ -204,10 +219,14 @@ export async function resolveImages(
       const offer = await offerLogin(resolution, source);
       if (offer === 'stored' && !passesLogins) found = await pull(resolution, wanted);
       const remedy = offer === 'stored' ? ', or log in again' : `. ${offer.remedy}`;
-      if (found.type === 'missing')
+      if (found.type === 'missing') {
+        const advice = RATE_LIMITED.test(found.why)
+          ? RATE_LIMIT_ADVICE
+          : `Correct its \`image\`${remedy}.`;
         failures.push(
-          `${service.key} failed: its image ${source} cannot be pulled: ${found.why}\nCorrect its \`image\`${remedy}.`,
+          `${service.key} failed: its image ${source} cannot be pulled: ${found.why}\n${advice}`,
         );
+      }
     }
     if (found?.type === 'resolved') {
       const isSame =

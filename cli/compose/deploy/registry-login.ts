@@ -77,6 +77,20 @@ export async function findLogin(
   return undefined;
 }
 
+/** Matched against `USER:PASSWORD`: the logins of ECR, Google, Azure, GitLab CI and GitHub Actions. */
+const SHORT_LIVED: readonly (readonly [RegExp, string])[] = [
+  [/^AWS:/, 'within 12 hours'],
+  [/^(oauth2accesstoken|_dcgcloud_token):/, 'within an hour'],
+  [/^0{8}(-0{4}){3}-0{12}:/, 'within 3 hours'],
+  [/^gitlab-ci-token:|^[^:]*:ghs_/, 'with its CI job'],
+];
+
+/** When a login that is evidently short-lived expires. */
+export function loginLifetime({ auth }: RegistryLogin): string | undefined {
+  const login = Buffer.from(auth, 'base64').toString();
+  return SHORT_LIVED.find(([pattern]) => pattern.test(login))?.[1];
+}
+
 export const loginSecretName = (objects: ProjectObjects): string =>
   recordMetadata(objects, 'registry-login').name;
 

@@ -223,7 +223,8 @@ export async function prepareVolumes(
   const interrupted = terminal?.interrupted ?? signal;
   for (const { group, steps } of groups) {
     for (const { claim, folder } of steps.filter((step) => step.type === 'folder')) {
-      await copyFolder(folder, { objects, placement: placementOf(group), interrupted, terminal });
+      const placement = placementOf(group);
+      await copyFolder(folder, { objects, services: group, placement, interrupted, terminal });
       await record(claim, copiedState(folder));
     }
   }

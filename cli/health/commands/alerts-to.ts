@@ -3,7 +3,14 @@
 import { RECEIVER_SECRET_TYPE, type ObjectTypes } from '../../../actors/index.ts';
 import type { Client } from '../../client/client.ts';
 import type { Command } from '../../shell/command.ts';
-import { EXIT, isConflict, refused, wrongUsage, alreadyExists } from '../../shell/failure.ts';
+import {
+  asFailure,
+  EXIT,
+  isConflict,
+  refused,
+  wrongUsage,
+  alreadyExists,
+} from '../../shell/failure.ts';
 import { scopeOf } from '../alert-scope-flags.ts';
 import type { Fields } from '../../client/api/collection.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
@@ -11,8 +18,22 @@ import { onlyArgument } from '../../shell/argument-checks.ts';
 /** Longer than the 15 s that an alert receiver has to respond. */
 const TEST_TIMEOUT_MS = 25_000;
 
+const isDiscord = ({ hostname, pathname }: URL): boolean =>
+  /(^|\.)discord(app)?\.com$/.test(hostname) && /^\/api\/(v\d+\/)?webhooks\//.test(pathname);
+
+/** Discord accepts Slack's messages at the webhook's URL with `/slack` appended. */
+function receiverUrl(text: string): URL {
+  const url = new URL(text);
+  if (url.hostname === 'api.telegram.org')
+    throw wrongUsage(
+      'Telegram accepts none of the formats that Skein sends. Use ntfy, or an Alertmanager with a Telegram receiver.',
+    );
+  if (isDiscord(url)) url.pathname = url.pathname.replace(/(\/slack)?\/*$/, '/slack');
+  return url;
+}
+
 /** Guesses the type of receiver from its URL. */
-export function receiverType({ protocol, hostname, pathname }: URL): string {
+function receiverType({ protocol, hostname, pathname }: URL): string {
   if (protocol === 'smtp:' || protocol === 'smtps:') return 'email';
   if (hostname === 'hooks.slack.com' || pathname.endsWith('/slack')) return 'slack';
   if (hostname.startsWith('ntfy.')) return 'ntfy';
@@ -23,7 +44,7 @@ export function receiverType({ protocol, hostname, pathname }: URL): string {
 /** The receiver's secret: a token, or the URL itself if that is a credential. */
 function secretOf(url: URL, type: string, token: string | undefined) {
   const { username, password } = url;
-  const isSecret = type === 'slack' || type === 'heartbeat';
+  const isSecret = type === 'slack' || type === 'heartbeat' || isDiscord(url);
   const data = {
     ...(isSecret && { url: url.href }),
     ...(!isSecret && username !== '' && { username: decodeURIComponent(username) }),
@@ -46,7 +67,7 @@ async function test(
 
 export const alertsToCommand: Command = {
   name: 'alerts to',
-  summary: 'Send alerts to a webhook, ntfy, Slack or e-mail',
+  summary: 'Send alerts to a webhook, ntfy, Slack, Discord or e-mail',
   usage: 'URL',
   flags: {
     name: { value: 'NAME', help: 'name of the receiver (default: its type)' },
@@ -63,7 +84,7 @@ export const alertsToCommand: Command = {
   asksPeer: true,
   examples: [
     'skein alerts to https://ntfy.example.org/our-cluster',
-    'skein alerts to smtps://robot:PASSWORD@mail.example.org --mail anna@example.org',
+    'skein alerts to smtp://robot:PASSWORD@mail.example.org --mail anna@example.org',
     'skein alerts to https://ntfy.example.org/shop-team -n shop',
   ],
   run: async (invocation) => {
@@ -72,7 +93,7 @@ export const alertsToCommand: Command = {
     if (more.length > 0 || !URL.canParse(text)) {
       throw wrongUsage('Specify one URL, such as https://ntfy.example.org/topic.');
     }
-    const url = new URL(text);
+    const url = receiverUrl(text);
     const type = args.text('type') ?? receiverType(url);
     const name = args.text('name') ?? type;
     const { data, isSecret } = secretOf(url, type, args.text('token'));
@@ -122,7 +143,20 @@ export const alertsToCommand: Command = {
     terminal.out(
       `${receivers.kind.toLowerCase()}.skein.dev/${name} created${namespace === undefined ? '' : ` for the alerts of namespace ${namespace}`}\n`,
     );
-    await test(client, name, namespace);
+    await test(client, name, namespace).catch((error: unknown) => {
+      const scope = namespace === undefined ? '' : ` -n ${namespace}`;
+      const removals = [
+        `skein delete ${receivers.kind.toLowerCase()} ${name}${scope}`,
+        ...(data === undefined ? [] : [`skein delete secret ${secretName} -n ${home}`]),
+      ];
+      const port =
+        url.protocol === 'smtps:'
+          ? 'Some providers block port 465: try smtp://, which uses 587.\n'
+          : '';
+      throw refused(
+        `${asFailure(error).message}\n${port}The receiver stays, but no alert may reach it. Test it again with \`skein alerts test ${name}${scope}\`, or remove it: ${removals.join('; ')}`,
+      );
+    });
     terminal.out(`Sent a test notification to ${name}: check that it arrived\n`);
     return EXIT.done;
   },

@@ -22,6 +22,7 @@ import { refused, wrongUsage, unlessUnavailable } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import { fullName, targetsOf } from '../../client/resources.ts';
+import { cloudflareFinding, isPublicSite } from '../cloudflare-check.ts';
 import { zoneLossText } from '../why-zone.ts';
 import { fetchForecast, forecastText } from '../../output/forecast-text.ts';
 import { replicasText, priceText } from '../../zones/evacuation-text.ts';
@@ -107,6 +108,19 @@ async function printFindings(
   terminal.out([findingsText(items), verdict].filter(Boolean).join('\n'));
 }
 
+/** Adds what fails in front of the cluster, if the cluster has a route for the URL. */
+async function withEdge(
+  items: readonly FindingObject[],
+  url: string | undefined,
+): Promise<readonly FindingObject[]> {
+  const has = (rule: string): boolean => items.some(({ status }) => status.rule === rule);
+  if (url === undefined || has('no-route') || !isPublicSite(new URL(url))) return items;
+  const finding = await cloudflareFinding(new URL(url));
+  // A loop may be the cluster's own.
+  const isOwn = finding?.status.rule === 'cloudflare-loop' && has('url-fails');
+  return finding === undefined || isOwn ? items : [finding, ...items];
+}
+
 /** Covers all namespaces, unless the user names one or may not see the others. */
 async function whyAnything(invocation: Invocation, url: string | undefined): Promise<void> {
   const session = await invocation.session();
@@ -121,7 +135,8 @@ async function whyAnything(invocation: Invocation, url: string | undefined): Pro
     invocation.args.isSet('all-namespaces') !== true
   ) {
     await requireNamespace(client, namespace);
-    return printFindings(invocation, await list(namespace), `in namespace ${namespace}`, () =>
+    const found = await withEdge(await list(namespace), url);
+    return printFindings(invocation, found, `in namespace ${namespace}`, () =>
       listStarting(namespace),
     );
   }
@@ -129,7 +144,7 @@ async function whyAnything(invocation: Invocation, url: string | undefined): Pro
   const where = url === undefined ? `in ${within ?? 'the cluster'}` : 'on this path';
   await printFindings(
     invocation,
-    within === undefined ? items : mergeFindings(items),
+    await withEdge(within === undefined ? items : mergeFindings(items), url),
     where,
     async () => mergeFindings((await listEverywhere(session, listStarting)).items),
   );

@@ -55,12 +55,16 @@ export const cloudInitCommand: Command = {
     const ttlSeconds = secondsFlag(args, 'ttl', DEFAULT_TTL);
     const flags = installFlags(args);
     const { client } = await session();
-    const { userData, tokenId, expiresAt } = await createUserData(client, {
+    const { userData, tokenId, expiresAt, privateAddresses } = await createUserData(client, {
       machines,
       ttlSeconds,
       flags,
     });
     terminal.out(userData);
+    if (privateAddresses !== undefined)
+      terminal.err(
+        `New machines join at private addresses (${privateAddresses.join(', ')}), so the autoscaler must attach them to that network. At Hetzner, set HCLOUD_NETWORK.\n`,
+      );
     terminal.err(
       `This is a secret. It admits machines until ${expiresAt}, or until \`skein token revoke ${tokenId}\`.\n`,
     );

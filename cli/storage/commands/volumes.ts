@@ -5,6 +5,7 @@ import { dirname, resolve } from 'node:path';
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { isFolder } from '../archive-sources.ts';
+import { parseOwner } from '../file-owners.ts';
 import { claimNameOf } from '../volume-flags.ts';
 import { exportVolume, importVolume, openSource } from '../volume-archives.ts';
 
@@ -24,6 +25,7 @@ export const volumesImportCommand: Command = {
   usage: 'CLAIM FOLDER|ARCHIVE|-',
   flags: {
     replace: { help: 'delete the files that the volume has, once the new ones have arrived' },
+    owner: { value: 'UID[:GID]', help: "the owner of a folder's files in the volume" },
     ...namespaceFlag,
   },
   asksPeer: true,
@@ -34,12 +36,18 @@ export const volumesImportCommand: Command = {
   run: async (invocation) => {
     const { args, terminal } = invocation;
     const { claim, path } = argumentsOf(invocation);
+    const given = args.text('owner');
+    const owner = given === undefined ? undefined : parseOwner(given);
+    if (given !== undefined && owner === undefined)
+      throw wrongUsage(`--owner needs numbers such as 1000:1000, not ${JSON.stringify(given)}.`);
+    if (owner !== undefined && !isFolder(resolve(terminal.directory, path)))
+      throw wrongUsage(`--owner needs a folder, and ${path} is none. An archive keeps its owners.`);
     const source = openSource(terminal, path);
     const { client, namespace } = await invocation.session();
     await importVolume(
       { client, terminal },
       { namespace, name: claim },
-      { source, replaces: args.isSet('replace') === true },
+      { source, owner, replaces: args.isSet('replace') === true },
     );
     terminal.out(`imported ${path === '-' ? 'standard input' : path} into volume ${claim}\n`);
   },

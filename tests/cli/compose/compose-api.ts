@@ -81,7 +81,12 @@ function playMachine({ view, write }: Objects, registry: Registry): void {
       : '';
     const state = isPulled
       ? { terminated: { exitCode: 0 } }
-      : { waiting: { reason: 'ErrImagePull', message: 'not found' } };
+      : {
+          waiting: {
+            reason: 'ErrImagePull',
+            message: image.endsWith(':limited') ? '429 Too Many Requests' : 'not found',
+          },
+        };
     const container: ContainerStatus = {
       name,
       image,

@@ -80,6 +80,15 @@ describe('a Compose project', () => {
     );
   });
 
+  it("names a registry's rate limit, and a login that soon expires", async () => {
+    define({ web: { image: 'registry.example/web:limited' } });
+    const auth = Buffer.from('AWS:short-lived').toString('base64');
+    write('.docker/config.json', { auths: { 'registry.example': { auth } } });
+    const { err } = await attempt('up --with-registry-auth');
+    assert.match(err, /expires within 12 hours.*credential provider/);
+    assert.match(err, /429.*\nThe registry limits the rate of pulls/);
+  });
+
   it('gets a registry login only if the user agrees, and loses it with `down`', async () => {
     const image = 'registry.example/team/web:1';
     api().registry.set(image, { content: 'private', password: 'secret' });

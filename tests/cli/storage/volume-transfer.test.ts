@@ -13,7 +13,13 @@ import { FILL_SCRIPT } from '../../../cli/compose/deploy/volume-content.ts';
 import { withApi, type Client } from '../../../cli/client/client.ts';
 import { SYSTEM_PORTS } from '../../../cli/client/command-ports.ts';
 import { checkedStream, folderSource } from '../../../cli/storage/archive-sources.ts';
-import { exportArchive, hasFiles, importArchive } from '../../../cli/storage/claim-transfer.ts';
+import {
+  exportArchive,
+  hasFiles,
+  importArchive,
+  volumeOwner,
+} from '../../../cli/storage/claim-transfer.ts';
+import { hasRealOwners } from '../../../cli/storage/file-owners.ts';
 import { withTransferPod, type TransferPod } from '../../../cli/storage/transfer-pod.ts';
 import { needsLinux } from '../../skip-because.ts';
 
@@ -70,6 +76,26 @@ describe('the transfer of files', () => {
     ]);
     await importBytes(gzipSync(archive));
     assert.equal(listingOf(volume), listingOf(folder));
+  });
+
+  it('gives all files of a folder the owner that is named', async () => {
+    const archive = await buffer(folderSource(folder, './data').read({ uid: 1234, gid: 56 }));
+    const listed = execFileSync('tar', ['--numeric-owner', '-tvf', '-'], { input: archive });
+    assert.deepEqual(String(listed).match(/\d+\/\d+/g), ['1234/56', '1234/56', '1234/56']);
+    const { uid, gid } = fs.statSync(volume);
+    assert.deepEqual(await volumeOwner(podIn(volume)), { uid, gid });
+  });
+
+  it('trusts no owners on macOS, or on a Windows drive under WSL', () => {
+    const mounts = String.raw`/dev/sdc / ext4 rw 0 0
+C:\134 /mnt/c 9p rw,aname=drvfs;path=C:\;uid=1000 0 0
+D: /mnt/my\040disk drvfs rw 0 0`;
+    const folders = ['/home/me', '/mnt/c/shop', '/mnt/cd', '/mnt/my disk'];
+    assert.deepEqual(
+      folders.filter((path) => hasRealOwners('linux', mounts, path)),
+      ['/home/me', '/mnt/cd'],
+    );
+    assert.equal(hasRealOwners('darwin', '', '/Users/me'), false);
   });
 
   it('keeps its files if the archive has no entries, as after a mistyped name', async () => {

@@ -91,10 +91,10 @@ export async function pullImage(
     isRefused && policy !== 'Always'
       ? await driver.images!.pullFromPeers?.(reference, credentials)
       : undefined;
-  if (shared !== undefined) {
+  if (shared?.ok === true) {
     const warning = `using another machine's copy of an image that its registry no longer supplies (${problem})`;
     const tookMs = clock.monotonicMs() - startedAtMs;
-    return { type: 'image-pulled', name, image: { ...shared, warning }, tookMs };
+    return { type: 'image-pulled', name, image: { ...shared.value, warning }, tookMs };
   }
   return { type: 'container-refused', name, reason: 'ErrImagePull', message: problem };
 }

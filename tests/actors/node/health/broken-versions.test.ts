@@ -1,7 +1,10 @@
 // The doctor names engine versions that are known to be broken.
 
 import assert from 'node:assert/strict';
-import { brokenVersionCheck } from '../../../../actors/node/health/checks/broken-version-check.ts';
+import {
+  brokenVersionCheck,
+  execSignalCheck,
+} from '../../../../actors/node/health/checks/broken-version-check.ts';
 import type { Examination } from '../../../../actors/node/health/examination.ts';
 
 describe('a broken engine version', () => {
@@ -21,6 +24,18 @@ describe('a broken engine version', () => {
     assert.deepEqual(
       results.flatMap(({ peers }) => peers),
       ['containerd://1.7.12', 'containerd://v1.6.20~ds1'],
+    );
+  });
+
+  it('is one note for all machines whose kernel stacks the AppArmor labels of exec', () => {
+    const peers = [true, undefined, true].map((stacksExecLabels, index) => ({
+      name: `m${index}`,
+      machine: { stacksExecLabels },
+    }));
+    const results = execSignalCheck({ peers } as unknown as Examination);
+    assert.deepEqual(
+      results.map((one) => [one.severity, one.peers]),
+      [['note', ['m0', 'm2']]],
     );
   });
 });

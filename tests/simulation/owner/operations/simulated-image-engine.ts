@@ -75,7 +75,7 @@ export function createSimulatedImageEngine(registries: Registries): SimulatedIma
     const reference = parseImageReference(image);
     if (reference === undefined) throw new SkeinError('invalid', `${image} is no image's name`);
     const { registry, repository, tag = 'latest' } = reference;
-    const location = { registry, repository, mirrors: [] };
+    const location = { registry, repository, mirrors: [], credentials };
     const download: Download =
       registry === SERVER_ADDRESS
         ? downloadFromPeer(credentials)

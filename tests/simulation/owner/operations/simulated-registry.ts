@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseImageReference } from '../../../../actors/kinds/values/image-reference.ts';
 import type { ImageConfig } from '../../../../actors/node/images/image-config.ts';
-import type { Registries } from '../../../../actors/node/images/registry.ts';
+import type { Registries, RegistryLocation } from '../../../../actors/node/images/registry.ts';
 import { singleChunk, type OpenBlob } from '../../../../actors/objects/images/engine-content.ts';
 import type { Builder, BuiltImage } from '../../../../cli/compose/build/builder.ts';
 import { blobOf, type ArchivedBlob } from '../../../../cli/images/image-archive.ts';
@@ -48,24 +48,54 @@ export const simulatedBuilder: Builder = {
 export interface SimulatedRegistry extends Registries {
   /** Publishes an image, or replaces the image of that name. */
   readonly publish: (name: string, config: ImageConfig) => void;
+  readonly withdraw: (name: string) => void;
+  /** From now on, the image's repository accepts only this password. */
+  readonly protect: (name: string, password: string) => void;
+  /** A busy registry responds with 429. */
+  readonly setBusy: (isBusy: boolean) => void;
+  /** How often a tag or digest was resolved. */
+  readonly resolutions: () => number;
 }
 
 /** It stands for all registries. */
 export function createSimulatedRegistry(): SimulatedRegistry {
   const blobs: Blobs = new Map();
   const tags = new Map<string, string>();
+  const passwords = new Map<string, string>();
+  let isBusy = false;
+  let resolutions = 0;
+  const refusal = ({ repository, credentials }: RegistryLocation): Result<never> | undefined => {
+    if (isBusy)
+      return failed(new SkeinError('unavailable', 'status 429', { status: 429, isAnswered: true }));
+    return passwords.has(repository) && passwords.get(repository) !== credentials?.password
+      ? failed(new SkeinError('unauthorized', 'status 403'))
+      : undefined;
+  };
   return {
+    withdraw: (name) => {
+      const { repository, tag = 'latest' } = parseImageReference(name) ?? {};
+      tags.delete(`${repository}:${tag}`);
+    },
+    protect: (name, password) =>
+      void passwords.set(parseImageReference(name)!.repository, password),
+    setBusy: (value) => void (isBusy = value),
+    resolutions: () => resolutions,
     publish: (name, config) => {
       const { repository, tag = 'latest' } = parseImageReference(name) ?? {};
       const image = createImage(name, config);
       for (const { digest, content } of image.blobs) blobs.set(digest, Buffer.from(content));
       tags.set(`${repository}:${tag}`, image.digest);
     },
-    resolve: async ({ repository }, reference) => {
+    resolve: async (location, reference) => {
+      const { repository } = location;
+      resolutions++;
+      const refused = refusal(location);
+      if (refused !== undefined) return refused;
       const digest = blobs.has(reference) ? reference : tags.get(`${repository}:${reference}`);
       if (digest !== undefined) return ok(digest);
       return failed(new SkeinError('not-found', `${repository}:${reference} is not published`));
     },
-    open: (_location, _kind, digest, offset) => openBlob(blobs, digest, offset),
+    open: async (location, _kind, digest, offset) =>
+      refusal(location) ?? openBlob(blobs, digest, offset),
   };
 }

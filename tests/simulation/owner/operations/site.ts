@@ -17,7 +17,11 @@ import { watchDatabase, type Database } from './database.ts';
 import { createInstaller } from './simulated-installer.ts';
 import { admitMembers } from './host-resources.ts';
 import { createInstalledMachines, zoneOf, type InstalledMachines } from './installed-machines.ts';
-import { createSimulatedRegistry, simulatedBuilder } from './simulated-registry.ts';
+import {
+  createSimulatedRegistry,
+  simulatedBuilder,
+  type SimulatedRegistry,
+} from './simulated-registry.ts';
 import { createSimulatedSsh } from './simulated-ssh.ts';
 
 const COMMAND_TIMEOUT_MS = 600_000;
@@ -48,6 +52,7 @@ export interface CommandOptions {
 export interface Site {
   readonly world: OwnerWorld;
   readonly machines: InstalledMachines;
+  readonly registry: SimulatedRegistry;
   readonly member: (name: string | undefined) => Member;
   readonly database: Database & { readonly expectWriting: () => Promise<void> };
   /** The receiver of each alert notification so far, as JSON. */
@@ -66,7 +71,7 @@ function createSite(
   world: OwnerWorld,
   machines: InstalledMachines,
   home: string,
-): Omit<Site, 'notifications'> {
+): Omit<Site, 'notifications' | 'registry'> {
   const [firstZone = ''] = world.zones.zones.keys();
   let nextInterruptMs = COMMAND_TIMEOUT_MS;
   const root = openLaptop(world, home);
@@ -149,7 +154,7 @@ export async function runOnSite(
   const world = createWorld(zones, { print: (line) => transcript.push(line), usesFiles: true });
   const home = mkdtempSync(join(tmpdir(), 'skein-site-'));
   try {
-    const site = { ...createSite(world, machines, home), notifications };
+    const site = { ...createSite(world, machines, home), notifications, registry };
     site.write('compose.yaml', COMPOSE_FILE);
     site.write('Dockerfile', 'CMD simulate polite\n');
     const violation = await world.run(async () => {
