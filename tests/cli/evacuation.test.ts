@@ -1,8 +1,7 @@
 // What the CLI shows about replicas in several zones: why they are where they are, and the effects of evacuating a
 // zone.
 
-import assert from 'node:assert/strict';
-import { doesNotMatch, equal, match } from 'node:assert/strict';
+import { doesNotMatch, equal, fail, match } from 'node:assert/strict';
 import { evacuations } from '../../actors/resources/federation/evacuation-resource.ts';
 import { explanations } from '../../actors/resources/scheduling/explanation-resource.ts';
 import { zones } from '../../actors/resources/federation/zone-resource.ts';
@@ -58,7 +57,7 @@ describe('replicas in several zones, from the command line', () => {
     const clock = createSystemClock();
     const federation = standaloneLinks;
     const mesh = { self: 'self', member: () => undefined, memberNamed: () => undefined };
-    const system = { ask: () => assert.fail('no pod has an image'), ref: () => assert.fail() };
+    const system = { ask: () => fail('no pod has an image'), ref: () => fail() };
     const parts = { system, store, objects, mesh, clock, federation, charter: { change } };
     const federate = () => Promise.reject(new Error('not in this test'));
     const listed = zones({ ...parts, zone: 'paris', ownStatus: () => undefined, federate });

@@ -30,7 +30,6 @@ import type {
   UnfitNode,
 } from '../../objects/storage/replicated-volumes.ts';
 import { localClaims, type LocalClaim } from '../../objects/storage/lost-claims.ts';
-import { PERIODIC_MS } from '../images/supply-actor.ts';
 import { publishedPorts, type PublishedPort } from './published-ports.ts';
 import { doctorProtocol, type DoctorMessage } from './doctor-actor.ts';
 import { extensionServers, type ExtensionServer } from './extension-servers.ts';
@@ -164,14 +163,14 @@ export interface ExaminationDependencies {
   readonly losses?: () => readonly FailoverShortfall[];
   readonly federation?: () => readonly FederationProblem[];
   /** The namespaces that do not meet their survival goal, and the workloads whose images a new pod may not get. */
-  readonly survival?: (maxAgeMs: number) => Promise<readonly FederationProblem[]>;
+  readonly survival?: (isFresh: boolean) => Promise<readonly FederationProblem[]>;
   /** False for a claim with a standby, which the federation's findings cover, and for the old volume of a move. */
   readonly isOnlyCopy?: (claim: LocalClaim) => boolean;
   readonly rollbacks?: () => readonly PendingRollback[];
   readonly proxy?: () => ProxyReport;
 }
 
-/** `maxAgeMs` is the age up to which the verdicts of registries are reused. */
+/** Unless `isFresh` is set, old verdicts of registries are reused, as periodic checks need. */
 export async function examine(
   {
     system,
@@ -187,7 +186,7 @@ export async function examine(
     rollbacks,
     proxy,
   }: ExaminationDependencies,
-  maxAgeMs = PERIODIC_MS,
+  isFresh = false,
 ): Promise<Examination> {
   const ask = async ({ peer }: Member): Promise<ExaminedPeer | UnreachablePeer> => {
     const askedMs = clock.wallMs();
@@ -212,7 +211,7 @@ export async function examine(
   const living = members.filter(({ status }) => status === 'alive' || status === 'suspect');
   const [responses, unmetGoals = []] = await Promise.all([
     mapConcurrently(living, REQUESTS_LIMIT, ask),
-    survival?.(maxAgeMs),
+    survival?.(isFresh),
   ]);
   const peers = responses.filter(isAnswer).sort((a, b) => (a.name < b.name ? -1 : 1));
   const listed = new Map(register?.members().map(({ peer, name }) => [peer, name]));

@@ -4,6 +4,7 @@
 import { createSingleFlight, failed, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
+import { imageSourceOf } from '../../kinds/pod/pod-images.ts';
 import { parseImageReference, pullPolicyOf } from '../../kinds/values/image-reference.ts';
 import { BUILT_IN_PROGRAMS } from '../../objects/images/built-in-image.ts';
 import type { ImageStore, RegistryCredentials } from '../../objects/images/image-store.ts';
@@ -11,8 +12,7 @@ import type { ImageSupply } from '../../objects/images/image-supply.ts';
 import { isOpenTo } from '../../objects/images/known-images.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { createBoundedCache } from '../../values/bounded-cache.ts';
-import { volumeImagesOf, type WantedImage } from '../containers/manifest/container-images.ts';
-import { pullCredentials, pullSecrets } from '../containers/pod/pull-credentials.ts';
+import { pullCredentials, pullSecrets } from '../../objects/images/pull-credentials.ts';
 import type { ProvideCredentials } from './credential-providers.ts';
 import { describeImage } from './image-config.ts';
 import { canServe } from './image-lists.ts';
@@ -46,12 +46,28 @@ export interface SupplyChecks {
   readonly recordAccess: (pod: Pod) => Promise<void>;
 }
 
+interface WantedImage {
+  readonly image: string;
+  readonly policy: string;
+  /** The files of a volume suit any architecture. */
+  readonly isVolume?: true;
+}
+
+const wanted = (image = '', policy: string = pullPolicyOf(image)): WantedImage => ({
+  image,
+  policy,
+});
+
 function wantedImages(pod: Pod): readonly WantedImage[] {
   const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
-  const all = containers.flatMap((container) => {
-    const { image = '', imagePullPolicy: policy = pullPolicyOf(image) } = container;
-    return [{ image, policy }, ...volumeImagesOf(pod, container)];
-  });
+  const sources = (pod.spec?.volumes ?? []).flatMap((volume) => imageSourceOf(volume) ?? []);
+  const all = [
+    ...sources.map((one) => ({
+      ...wanted(one.reference, one.pullPolicy),
+      isVolume: true as const,
+    })),
+    ...containers.map((one) => wanted(one.image, one.imagePullPolicy)),
+  ];
   const distinct = new Map(all.map((one) => [`${one.image} ${one.policy}`, one]));
   return [...distinct.values()].filter(({ image }) => !BUILT_IN_PROGRAMS.has(image));
 }
@@ -110,7 +126,7 @@ export function createSupplyChecks(options: SupplyCheckOptions): SupplyChecks {
 
   const checkImage = async (
     pod: Pod,
-    { image, policy, volume }: WantedImage,
+    { image, policy, isVolume }: WantedImage,
     maxAgeMs: number,
   ): Promise<ImageSupply> => {
     const name = referenceOf(pod, image);
@@ -121,7 +137,7 @@ export function createSupplyChecks(options: SupplyCheckOptions): SupplyChecks {
     const loaded = options.loaded(name);
     const top = loaded?.digest ?? held?.digests[0]?.split('@')[1] ?? held?.id;
     const described =
-      top === undefined || volume !== undefined ? undefined : await describeImage(open, top);
+      top === undefined || isVolume === true ? undefined : await describeImage(open, top);
     const architectures = described?.ok === true ? described.value.architectures : undefined;
     const about = { image, policy, architectures, isShared: false };
     if (loaded !== undefined) {
@@ -177,7 +193,7 @@ export function createSupplyChecks(options: SupplyCheckOptions): SupplyChecks {
 
   return {
     check: (pod, maxAgeMs) =>
-      Promise.all(wantedImages(pod).map((wanted) => checkImage(pod, wanted, maxAgeMs))),
+      Promise.all(wantedImages(pod).map((one) => checkImage(pod, one, maxAgeMs))),
     recordAccess: async (pod) => {
       for (const { image, policy } of wantedImages(pod))
         if (policy !== 'Never') await recordAccessTo(pod, referenceOf(pod, image));

@@ -9,7 +9,6 @@ import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import { asSkeinError, failed, runProgram, SkeinError, unwrap } from '../../../runtime/index.ts';
 import { createDiskLoadedBlobs } from '../images/disk-loaded-blobs.ts';
-import { lostModules } from '../storage/kernel-modules.ts';
 import type { LocalUpgrade, MachineMaintenance } from './machine-maintenance.ts';
 
 /** In the data directory. */
@@ -28,7 +27,7 @@ function readBoot(): string {
   return `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').slice(0, 8)}-${first}`;
 }
 
-export interface SystemMaintenanceOptions {
+export interface SystemMaintenanceOptions extends Pick<MachineMaintenance, 'lostModules'> {
   readonly dataDirectory: string;
   readonly isService: boolean;
   readonly isForbidden: boolean;
@@ -38,6 +37,7 @@ export function createSystemMaintenance({
   dataDirectory,
   isService,
   isForbidden,
+  lostModules,
 }: SystemMaintenanceOptions): MachineMaintenance {
   const blobs = createDiskLoadedBlobs(join(dataDirectory, 'releases'));
   const rebootRefusal = isForbidden
@@ -48,7 +48,7 @@ export function createSystemMaintenance({
   let digest: Promise<string> | undefined;
   return {
     rebootRefusal,
-    lostModules: () => lostModules(),
+    lostModules,
     upgradeRefusal:
       rebootRefusal ?? (isSea() ? undefined : 'it runs the npm package, not the single executable'),
     architecture: process.arch,

@@ -6,7 +6,7 @@ import { isNodeReady } from '../../kinds/core/node-status.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { parseImageReference } from '../../kinds/values/image-reference.ts';
 import type { ObjectView } from '../objects.ts';
-import type { TryPlacement } from '../scheduling/trial-placement.ts';
+import { asReplacement, type TryPlacement } from '../scheduling/trial-placement.ts';
 import { runsNatively } from './architecture.ts';
 import { hasEngine, missingImages } from './node-images.ts';
 
@@ -170,7 +170,10 @@ export function imageObstacle(
           .filter((name) => !machines.includes(name)),
       );
       if (unfit.size === 0) continue;
-      const [placed] = facts.tryPlacement({ pods: [pod], isUsable: (name) => unfit.has(name) });
+      const [placed] = facts.tryPlacement({
+        pods: [asReplacement(facts.view, pod)],
+        isUsable: (name) => unfit.has(name),
+      });
       if (placed?.node !== undefined)
         return { why: `its replacement could not start on ${placed.node}: ${why}`, remedy };
     }

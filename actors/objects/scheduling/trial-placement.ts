@@ -1,6 +1,8 @@
 // A trial placement asks the scheduler where pods would run under other circumstances. Nothing is written.
 
 import type { Stored } from '../../kinds/kinds.ts';
+import { controllerOf } from '../../kinds/meta/meta.ts';
+import type { ObjectView } from '../objects.ts';
 
 export interface Trial {
   /** The pods to place. Those that exist are taken off their nodes first. */
@@ -37,3 +39,15 @@ export const withoutClaims = (pod: Stored<'Pod'>): Stored<'Pod'> => ({
     ),
   },
 });
+
+/** A pod without a status counts as new, so it stays tied to a node that its template names. */
+export function asReplacement(view: Pick<ObjectView, 'get'>, pod: Stored<'Pod'>): Stored<'Pod'> {
+  const { kind, name = '' } = controllerOf(pod) ?? {};
+  const owner =
+    kind === 'ReplicaSet' || kind === 'StatefulSet'
+      ? view.get(kind, pod.metadata.namespace, name)
+      : undefined;
+  return owner?.spec?.template?.spec?.nodeName === undefined
+    ? pod
+    : { metadata: pod.metadata, spec: pod.spec! };
+}

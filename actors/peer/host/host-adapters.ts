@@ -37,6 +37,7 @@ import type { HostDrivers } from './adapters/containers-adapters.ts';
 import type { HostOptions } from './host-options.ts';
 import type { MachineSurvey } from '../../node/health/machine-survey.ts';
 import { probeKernelByTcp } from '../../zone/replication/node-lifecycle/tcp-kernel-probe.ts';
+import { lostModules } from '../../node/storage/kernel-modules.ts';
 import { createSystemMaintenance } from '../../node/upgrade/system-maintenance.ts';
 import { isShuttingDown } from './system-shutdown.ts';
 import type { Prepared } from './host-preparation.ts';
@@ -140,6 +141,7 @@ export function machinePorts({
       sinceBootMs,
       isShuttingDown,
       maintenance: createSystemMaintenance({
+        lostModules,
         dataDirectory,
         isService: options.isService === true,
         isForbidden: options.forbidsMaintenance === true,

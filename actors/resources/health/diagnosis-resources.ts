@@ -5,7 +5,6 @@ import type { ExtraRequest, ExtraResource, ExtraResources } from '../../api/extr
 import { isNodeReady } from '../../kinds/core/node-status.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { diagnose, type Diagnosis } from '../../node/health/diagnosis.ts';
-import { FRESH_MS, PERIODIC_MS } from '../../node/images/supply-actor.ts';
 import { examine, type ExaminationDependencies } from '../../node/health/examination.ts';
 import type { Finding, FindingObject } from '../../objects/health/finding.ts';
 import { firingIn, idOf } from '../../zone/health/alert.ts';
@@ -51,7 +50,7 @@ export function diagnosisResources(
       last = {
         state,
         atMs,
-        result: examine(doctor, ttlMs === 0 ? FRESH_MS : PERIODIC_MS).then(diagnose),
+        result: examine(doctor, ttlMs === 0).then(diagnose),
       };
     return last.result;
   };

@@ -3,6 +3,7 @@
 import { epochOf, foundingEpoch, type Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExaminationDependencies } from '../../node/health/examination.ts';
+import { FRESH_MS, PERIODIC_MS } from '../../node/images/supply-actor.ts';
 import { proxyReport } from '../../objects/ingress/proxy-report.ts';
 import { storedPeers, type PeerRecord } from '../../zone/pki/records.ts';
 import { backupProblemOf } from '../../zone/backup/backup-findings.ts';
@@ -51,7 +52,8 @@ export const examinationDependencies = (
       clock.monotonicMs(),
       clock.wallMs(),
     ),
-  survival: async (maxAgeMs) => {
+  survival: async (isFresh) => {
+    const maxAgeMs = isFresh ? FRESH_MS : PERIODIC_MS;
     const deps = { system, store, objects, mesh, federation, clock };
     const found = [survivalFindings(deps, maxAgeMs), imageFindings(deps, maxAgeMs)];
     return (await Promise.all(found)).flat();

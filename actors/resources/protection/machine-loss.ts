@@ -18,7 +18,7 @@ import { geoWorkloads } from '../../objects/federation/writer-workloads.ts';
 import { imageObstacle } from '../../objects/images/image-supply.ts';
 import { MOVE_LABEL } from '../../objects/storage/volume-moves.ts';
 import { evictionPolicy } from '../../objects/replication/eviction-policy.ts';
-import type { TrialOutcome } from '../../objects/scheduling/trial-placement.ts';
+import { asReplacement, type TrialOutcome } from '../../objects/scheduling/trial-placement.ts';
 import { isReplicated, nodesWithReplicas } from '../../objects/storage/replicated-volumes.ts';
 import { claimRemedy, goalOf } from '../../objects/storage/survival-goal.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
@@ -273,7 +273,7 @@ function podFates(
     .filter((pod) => typeof delays.get(pod) === 'number')
     .toSorted((a, b) => Number(delays.get(a)) - Number(delays.get(b)));
   const placed = facts.tryPlacement({
-    pods: replaced.map((pod) => asReplacement(facts, pod)),
+    pods: replaced.map((pod) => asReplacement(facts.view, pod)),
     without: pods,
     isUsable: (node) => node !== machine,
   });
@@ -292,18 +292,6 @@ function podFates(
     const obstacle = imageObstacle(facts, pod, { machines: [machine], isLost: true });
     return { pod, ...(obstacle ?? { replacement: { node, seconds } }) };
   });
-}
-
-/** A pod without a status counts as new, so it stays tied to a node that its template names. */
-function asReplacement({ view }: ForecastFacts, pod: Pod): Pod {
-  const { kind, name = '' } = controllerOf(pod) ?? {};
-  const owner =
-    kind === 'ReplicaSet' || kind === 'StatefulSet'
-      ? view.get(kind, pod.metadata.namespace, name)
-      : undefined;
-  return owner?.spec?.template?.spec?.nodeName === undefined
-    ? pod
-    : { metadata: pod.metadata, spec: pod.spec! };
 }
 
 /** The workloads of a spread namespace that other zones take over although only this machine is lost. */

@@ -90,12 +90,12 @@ describe('the transfer of files', () => {
     const mounts = String.raw`/dev/sdc / ext4 rw 0 0
 C:\134 /mnt/c 9p rw,aname=drvfs;path=C:\;uid=1000 0 0
 D: /mnt/my\040disk drvfs rw 0 0`;
-    const folders = ['/home/me', '/mnt/c/shop', '/mnt/cd', '/mnt/my disk'];
+    const folders = ['/srv/shop', '/mnt/c/shop', '/mnt/cd', '/mnt/my disk'];
     assert.deepEqual(
       folders.filter((path) => hasRealOwners('linux', mounts, path)),
-      ['/home/me', '/mnt/cd'],
+      ['/srv/shop', '/mnt/cd'],
     );
-    assert.equal(hasRealOwners('darwin', '', '/Users/me'), false);
+    assert.equal(hasRealOwners('darwin', '', '/srv/shop'), false);
   });
 
   it('keeps its files if the archive has no entries, as after a mistyped name', async () => {

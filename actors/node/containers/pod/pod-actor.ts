@@ -24,7 +24,7 @@ import {
   type PodEventMessage,
 } from './event-messages.ts';
 import { probeTarget } from './prober.ts';
-import { missingPullSecrets } from './pull-credentials.ts';
+import { missingPullSecrets } from '../../../objects/images/pull-credentials.ts';
 import type { ProbeOutcome } from './probe-result.ts';
 import { withTerminationMessage } from './termination-message.ts';
 

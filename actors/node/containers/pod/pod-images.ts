@@ -9,7 +9,7 @@ import { namespaceOfImage } from '../../../kinds/values/namespace-image.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
 import type { WantedImage } from '../manifest/container-images.ts';
 import type { PodEvent } from './pod-events.ts';
-import { pullCredentials } from './pull-credentials.ts';
+import { pullCredentials } from '../../../objects/images/pull-credentials.ts';
 
 interface Pulling {
   readonly pod: Stored<'Pod'>;

@@ -6,7 +6,7 @@ import { parseImageReference } from '../../../../actors/kinds/values/image-refer
 import {
   missingPullSecrets,
   pullCredentials,
-} from '../../../../actors/node/containers/pod/pull-credentials.ts';
+} from '../../../../actors/objects/images/pull-credentials.ts';
 import type { ObjectView } from '../../../../actors/objects/objects.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { asStored } from '../../../stored-objects.ts';

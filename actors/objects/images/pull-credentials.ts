@@ -1,9 +1,9 @@
 // Finds the registry credentials of a pod: its pull secrets and those of its ServiceAccount. Pure.
 
-import type { ObjectView } from '../../../objects/objects.ts';
-import type { Stored } from '../../../kinds/kinds.ts';
-import type { RegistryCredentials } from '../../../objects/images/image-store.ts';
-import { credentialsIn } from '../../../objects/images/registry-secrets.ts';
+import type { ObjectView } from '../objects.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import type { RegistryCredentials } from './image-store.ts';
+import { credentialsIn } from './registry-secrets.ts';
 
 export function pullSecrets(
   pod: Stored<'Pod'>,
