@@ -149,8 +149,11 @@ export function createSupplyChecks(options: SupplyCheckOptions): SupplyChecks {
     const logins = loginsOf(pod, name);
     const verdict = await verdictOn(name, location, logins, maxAgeMs);
     if (verdict.ok) return { ...about, source: 'registry' };
-    const why = verdict.error.message.slice(0, WHY_LIMIT);
-    if (!isRefusal(verdict.error)) return { ...about, source: 'unknown', why };
+    const { message, details } = verdict.error;
+    if (!isRefusal(verdict.error))
+      return { ...about, source: 'unknown', why: message.slice(0, WHY_LIMIT) };
+    const { status } = details;
+    const why = typeof status === 'number' ? `status ${status}` : message.slice(0, WHY_LIMIT);
     if (held?.digests.length === 0 && policy !== 'Always') return { ...about, source: 'local' };
     const record = known(name, location.via);
     const isOpen =

@@ -65,9 +65,10 @@ function renewal(namespace: string, registry: string, login: string): string {
 /** Why no registry supplies the image. */
 export function sourceProblem(
   namespace: string,
-  { image, source, login, why }: ImageSupply,
+  { image: name, source, login, why }: ImageSupply,
 ): ImageObstacle {
-  const registry = parseImageReference(image)?.registry ?? '';
+  const { registry = '', tag } = parseImageReference(name) ?? {};
+  const image = tag === undefined ? name : name.replace(/@.*/, '');
   if (source === 'loaded')
     return {
       why: `the loaded image ${image} has one copy`,
@@ -80,11 +81,11 @@ export function sourceProblem(
       why: `${registry} no longer accepts the login for the image ${image} (${why})`,
       remedy: `${renewal(namespace, registry, login)}. A login that expires needs a credential provider: see docs/guides/images.md`,
     };
-  const verdict = source === 'gone' ? 'no longer has' : 'no longer has, or wants a login for,';
+  const verdict = source === 'gone' ? 'does not have' : 'does not have, or wants a login for,';
   const secret = source === 'gone' ? '' : 'add a pull secret, ';
   return {
     why: `${registry} ${verdict} the image ${image} (${why})`,
-    remedy: `${secret}push it again, or change the image. For a Compose project: \`skein deploy --pull always\``,
+    remedy: `${secret}push the image, or ${LOAD}. \`skein deploy --pull always\` moves a Compose project to the present digests of its tags`,
   };
 }
 
@@ -101,8 +102,8 @@ export interface SupplyFacts {
 /** The machines that a pod's replacement cannot use. */
 export interface Departure {
   readonly machines: readonly string[];
-  /** Whether they are lost, and so serve no images either. */
-  readonly isLost: boolean;
+  /** A machine that stays still serves its images. One that leaves hands over only the loaded ones. */
+  readonly fate: 'stays' | 'leaves' | 'lost';
 }
 
 /** The reasons for which a node may be unable to start the image. */
@@ -149,13 +150,14 @@ export function restartObstacle(pod: Pod, supply: ImageSupply): ImageObstacle | 
 export function imageObstacle(
   facts: SupplyFacts,
   pod: Pod,
-  { machines, isLost }: Departure,
+  { machines, fate }: Departure,
 ): ImageObstacle | undefined {
   const { node: holder = '', images = [] } = facts.supplyOf(pod) ?? {};
   for (const supply of images) {
     const anywhere = restartObstacle(pod, supply);
     if (anywhere !== undefined) return anywhere;
-    const isGone = isLost && supply.isOnlyCopy === true && machines.includes(holder);
+    const losesCopy = fate === 'lost' || (fate === 'leaves' && supply.source !== 'loaded');
+    const isGone = losesCopy && supply.isOnlyCopy === true && machines.includes(holder);
     for (const { isUnfit, why, remedy } of nodeTests(
       facts,
       pod,

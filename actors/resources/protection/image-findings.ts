@@ -32,7 +32,7 @@ function findingOf(facts: SupplyFacts, pod: Pod): FederationProblem | undefined 
   const obstacle =
     anywhere ??
     (isApplicationPod(pod) && kind !== 'Pod'
-      ? imageObstacle(facts, pod, { machines: [machine], isLost: true })
+      ? imageObstacle(facts, pod, { machines: [machine], fate: 'lost' })
       : undefined);
   if (obstacle !== undefined) {
     const event = anywhere === undefined ? `the loss of ${machine}` : 'a restart';

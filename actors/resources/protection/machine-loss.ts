@@ -289,7 +289,7 @@ function podFates(
         why: `no other machine could run it: ${why}`,
         remedy: 'add a machine that can, or relax its requests and selectors',
       };
-    const obstacle = imageObstacle(facts, pod, { machines: [machine], isLost: true });
+    const obstacle = imageObstacle(facts, pod, { machines: [machine], fate: 'lost' });
     return { pod, ...(obstacle ?? { replacement: { node, seconds } }) };
   });
 }

@@ -94,8 +94,9 @@ function createHost(
     const names = phase === 'checking' ? spec.machines : [presentMachine(maintenance)];
     const supplyOf = await sources.surveySupply(names.flatMap((name) => view.podsOnNode(name)));
     const facts = { view, records, tryPlacement, supplyOf };
+    const fate = spec.type === 'leave' ? 'leaves' : 'stays';
     return {
-      imageObstacle: (pod, machines) => imageObstacle(facts, pod, { machines, isLost: false }),
+      imageObstacle: (pod, machines) => imageObstacle(facts, pod, { machines, fate }),
     };
   };
 

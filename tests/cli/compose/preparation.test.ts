@@ -2,9 +2,11 @@
 
 import assert from 'node:assert/strict';
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
+import { folderOwner } from '../../../cli/compose/deploy/folder-owner.ts';
 import { helperOutcomeOf } from '../../../cli/compose/deploy/helper-pod.ts';
 import { plannedPulls } from '../../../cli/compose/deploy/image-pulls.ts';
 import type { Plan } from '../../../cli/compose/deploy/plan.ts';
+import type { ProjectObjects } from '../../../cli/compose/deploy/project-objects.ts';
 import { volumeGroups, volumeSteps } from '../../../cli/compose/deploy/volume-content.ts';
 import type { Application } from '../../../cli/compose/translate/context.ts';
 import { SERVICE_LABEL } from '../../../cli/compose/translate/names.ts';
@@ -122,5 +124,29 @@ describe('the volumes of a deployment', () => {
 
   it('are left alone once their services exist', () => {
     assert.deepEqual(steps(shop(), planAfter(shop())), []);
+  });
+});
+
+describe('a folder whose owners mean nothing', () => {
+  it('belongs to the first service that writes and is not root, and a second user is named', async () => {
+    const service = (user: string, mode: string): object => ({
+      image: 'app:1',
+      user,
+      volumes: [`uploads:/data:${mode}`],
+    });
+    const { services } = appOf({
+      a: service('0', 'rw'),
+      b: service('33', 'ro'),
+      c: service('1000:50', 'rw'),
+      d: service('999', 'rw'),
+    });
+    const { owner, warning = '' } = await folderOwner(
+      {} as ProjectObjects,
+      services,
+      'uploads',
+      new AbortController().signal,
+    );
+    assert.deepEqual([owner.uid, owner.gid], [1000, 50]);
+    assert.match(warning, /so d may be unable to write as user 999/);
   });
 });

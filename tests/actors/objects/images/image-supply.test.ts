@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { imageObstacle } from '../../../../actors/objects/images/image-supply.ts';
-import type { ImageSupply } from '../../../../actors/objects/images/image-supply.ts';
+import type { Departure, ImageSupply } from '../../../../actors/objects/images/image-supply.ts';
 import type { ObjectView } from '../../../../actors/objects/objects.ts';
 import { createMemoryStore } from '../memory-store.ts';
 
@@ -23,14 +23,14 @@ const nodeOf = (name: string, architecture: string, names: readonly string[]): o
 });
 
 interface Scenario {
-  readonly isLost?: boolean;
+  readonly fate?: Departure['fate'];
   readonly otherArchitecture?: string;
   readonly isOnOther?: boolean;
   readonly fitsOnOther?: boolean;
 }
 
 function whyNot(supply: Partial<ImageSupply>, scenario: Scenario = {}): string {
-  const { isLost = true, otherArchitecture = 'amd64', isOnOther, fitsOnOther = true } = scenario;
+  const { fate = 'lost', otherArchitecture = 'amd64', isOnOther, fitsOnOther = true } = scenario;
   const nodes = [
     nodeOf('m1', 'amd64', [image]),
     nodeOf('m2', otherArchitecture, isOnOther === true ? [image] : []),
@@ -50,7 +50,7 @@ function whyNot(supply: Partial<ImageSupply>, scenario: Scenario = {}): string {
       supplyOf: () => ({ node: 'm1', images: [{ ...usual, ...supply }] }),
     },
     pod,
-    { machines: ['m1'], isLost },
+    { machines: ['m1'], fate },
   );
   return obstacle?.why ?? '';
 }
@@ -58,15 +58,22 @@ function whyNot(supply: Partial<ImageSupply>, scenario: Scenario = {}): string {
 describe('an image that only one machine can start', () => {
   it('is one that is never pulled, or was built there, unless the other machine has it', () => {
     assert.match(whyNot({ policy: 'Never', source: 'local' }), /on m2: .*imagePullPolicy: Never/);
-    assert.match(whyNot({ source: 'local' }, { isLost: false }), /is in no registry/);
+    assert.match(whyNot({ source: 'local' }, { fate: 'stays' }), /is in no registry/);
     assert.equal(whyNot({ policy: 'Never', source: 'local' }, { isOnOther: true }), '');
   });
 
   it('is a loaded one with one copy, which a drained machine still serves', () => {
     const loaded = { source: 'loaded', isShared: true, isOnlyCopy: true } as const;
     assert.match(whyNot(loaded), /has one copy/);
-    assert.equal(whyNot(loaded, { isLost: false }), '');
+    assert.equal(whyNot(loaded, { fate: 'stays' }), '');
     assert.equal(whyNot({ ...loaded, isOnlyCopy: false }), '');
+  });
+
+  it('is one that only a leaving machine can serve, unless that hands it over', () => {
+    const only = { isShared: true, isOnlyCopy: true };
+    assert.match(whyNot({ ...only, source: 'gone' }, { fate: 'leaves' }), /does not have/);
+    assert.equal(whyNot({ ...only, source: 'gone' }, { fate: 'stays' }), '');
+    assert.equal(whyNot({ ...only, source: 'loaded' }, { fate: 'leaves' }), '');
   });
 
   it("is one without the other machine's architecture, if the pod may be placed there", () => {

@@ -109,8 +109,8 @@ describe('decay', () => {
       registry.withdraw(IMAGE);
       await world.sleep(15);
       const pods = await skein('get pods -n shop -o name');
-      assert.match(await skeinFails('doctor'), /at risk from a restart: .* no longer has the/);
-      assert.match(await skeinFails(`drain ${node}`), /may not start again:\n.*no longer has/);
+      assert.match(await skeinFails('doctor'), /at risk from a restart: .* does not have the/);
+      assert.match(await skeinFails(`drain ${node}`), /may not start again:\n.*does not have/);
       assert.match(await skeinFails(`machines reboot ${node}`), /may not start again/);
       assert.equal(await skein('get pods -n shop -o name'), pods);
       assert.doesNotMatch(await skein('get nodes'), /SchedulingDisabled/);
