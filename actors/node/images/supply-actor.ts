@@ -78,7 +78,7 @@ export interface SupplySurveyDependencies {
 
 /** Pods with the same key get their images in the same way. */
 const supplyKey = (view: ObjectView, pod: Pod): string => {
-  const { initContainers = [], containers = [], imagePullSecrets, serviceAccountName } = pod.spec!;
+  const { initContainers = [], containers, imagePullSecrets, serviceAccountName } = pod.spec!;
   const policies = [...initContainers, ...containers].map((one) => one.imagePullPolicy);
   const { namespace } = pod.metadata;
   const images = engineImages(view, pod);
