@@ -162,28 +162,32 @@ export interface ExaminationDependencies {
   readonly backup?: () => BackupProblem | undefined;
   readonly losses?: () => readonly FailoverShortfall[];
   readonly federation?: () => readonly FederationProblem[];
-  /** The namespaces that do not meet their survival goal. */
-  readonly survival?: () => Promise<readonly FederationProblem[]>;
+  /** The namespaces that do not meet their survival goal, and the workloads whose images a new pod may not get. */
+  readonly survival?: (isFresh: boolean) => Promise<readonly FederationProblem[]>;
   /** False for a claim with a standby, which the federation's findings cover, and for the old volume of a move. */
   readonly isOnlyCopy?: (claim: LocalClaim) => boolean;
   readonly rollbacks?: () => readonly PendingRollback[];
   readonly proxy?: () => ProxyReport;
 }
 
-export async function examine({
-  system,
-  mesh,
-  clock,
-  view,
-  register,
-  backup,
-  losses,
-  federation,
-  survival,
-  isOnlyCopy = () => true,
-  rollbacks,
-  proxy,
-}: ExaminationDependencies): Promise<Examination> {
+/** Unless `isFresh` is set, old verdicts of registries are reused, as periodic checks need. */
+export async function examine(
+  {
+    system,
+    mesh,
+    clock,
+    view,
+    register,
+    backup,
+    losses,
+    federation,
+    survival,
+    isOnlyCopy = () => true,
+    rollbacks,
+    proxy,
+  }: ExaminationDependencies,
+  isFresh = false,
+): Promise<Examination> {
   const ask = async ({ peer }: Member): Promise<ExaminedPeer | UnreachablePeer> => {
     const askedMs = clock.wallMs();
     const ref = system.ref<DoctorMessage>(formatAddress({ peer, path: doctorProtocol.path }));
@@ -207,7 +211,7 @@ export async function examine({
   const living = members.filter(({ status }) => status === 'alive' || status === 'suspect');
   const [responses, unmetGoals = []] = await Promise.all([
     mapConcurrently(living, REQUESTS_LIMIT, ask),
-    survival?.(),
+    survival?.(isFresh),
   ]);
   const peers = responses.filter(isAnswer).sort((a, b) => (a.name < b.name ? -1 : 1));
   const listed = new Map(register?.members().map(({ peer, name }) => [peer, name]));

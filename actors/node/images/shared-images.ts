@@ -4,6 +4,7 @@
 //              \--> the engine pulls that digest from this peer --> other peers, or the peer assigned to fetch it
 //        --> a user loaded the image: other peers store it, and no registry is contacted
 //        --> the registry is unreachable: the digest that the zone recorded, if this pod had access before
+//        --> the registry refuses: the same, through `pullFromPeers`, unless the pod always pulls
 //        --> the engine has a registry configuration that the peer cannot follow: the engine pulls directly
 //
 // If this fails, the engine pulls directly, as it would without other peers.
@@ -253,6 +254,16 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
       if (found.ok && found.value !== undefined) void notice(image, found.value);
       return found;
     },
+    pullFromPeers: async (image, credentials) => {
+      const reference = parseImageReference(image);
+      const isOfRegistry = reference !== undefined && options.loaded(image) === undefined;
+      const location = isOfRegistry ? await locate(reference) : undefined;
+      const last = location?.isEngineOnly === false ? known(image, location.via) : undefined;
+      const shown = [...credentials, options.lent(image)];
+      return last !== undefined && shown.some((one) => isOpenTo(last, one?.source))
+        ? pullDigest(image, last.digest, location!, true)
+        : failed(new SkeinError('unauthorized', `this pod has had no access to image ${image}`));
+    },
     pull: async (image, own, mustBeNew = false) => {
       const shown = own ?? options.lent(image);
       const reference = parseImageReference(image);
@@ -300,7 +311,7 @@ export function createSharedImages(options: SharedImagesOptions): ImageStore {
   };
 }
 
-const isSame = (held: HeldImage | undefined, digest: string): held is HeldImage =>
+export const isSame = (held: HeldImage | undefined, digest: string): held is HeldImage =>
   held?.digests.some((one) => one.endsWith(`@${digest}`)) === true;
 
 const wrongBlobs = (pulled: Result<unknown>): readonly string[] =>

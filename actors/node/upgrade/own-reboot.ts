@@ -16,9 +16,16 @@ export interface OwnRebootDependencies {
     MachineMaintenance,
     'boot' | 'rebootRefusal' | 'shutdownInhibitor' | 'reboot'
   >;
+  /** Checked last, since a kernel may have been installed during the drain. */
+  readonly kernelRefusal: () => string | undefined;
 }
 
-export function ownRebootLoop({ store, mesh, machine }: OwnRebootDependencies): LoopDefinition {
+export function ownRebootLoop({
+  store,
+  mesh,
+  machine,
+  kernelRefusal,
+}: OwnRebootDependencies): LoopDefinition {
   const revisionOfRequest = (): number | undefined => store.view.get(rebootRecord.key)?.modRevision;
   const openRequest = (): ReturnType<typeof rebootRecord.read> => {
     const request = rebootRecord.read(store.view);
@@ -48,6 +55,8 @@ export function ownRebootLoop({ store, mesh, machine }: OwnRebootDependencies): 
         if (written.ok) return 0;
       }
       if (revision !== tried.revision && inhibitor !== undefined) return RETRY_MS;
+      const refusal = revision === tried.revision ? undefined : kernelRefusal();
+      if (refusal !== undefined) tried = { revision, failure: refusal };
       if (revision !== tried.revision) {
         log.info('rebooting this machine', { by: request.by });
         const asked = await machine.reboot();

@@ -27,7 +27,7 @@ function readBoot(): string {
   return `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').slice(0, 8)}-${first}`;
 }
 
-export interface SystemMaintenanceOptions {
+export interface SystemMaintenanceOptions extends Pick<MachineMaintenance, 'lostModules'> {
   readonly dataDirectory: string;
   readonly isService: boolean;
   readonly isForbidden: boolean;
@@ -58,6 +58,7 @@ export function createSystemMaintenance({
   dataDirectory,
   isService,
   isForbidden,
+  lostModules,
 }: SystemMaintenanceOptions): MachineMaintenance {
   const blobs = createDiskLoadedBlobs(join(dataDirectory, 'releases'));
   const rebootRefusal = isForbidden
@@ -68,6 +69,7 @@ export function createSystemMaintenance({
   let digest: Promise<string> | undefined;
   return {
     rebootRefusal,
+    lostModules,
     upgradeRefusal:
       rebootRefusal ?? (isSea() ? undefined : 'it runs the npm package, not the single executable'),
     architecture: process.arch,

@@ -15,9 +15,10 @@ import { isZoneLost } from '../../objects/federation/failover-records.ts';
 import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
 import { failoverCommand, failoverTarget } from '../../objects/federation/writer-status.ts';
 import { geoWorkloads } from '../../objects/federation/writer-workloads.ts';
+import { imageObstacle } from '../../objects/images/image-supply.ts';
 import { MOVE_LABEL } from '../../objects/storage/volume-moves.ts';
 import { evictionPolicy } from '../../objects/replication/eviction-policy.ts';
-import type { TrialOutcome } from '../../objects/scheduling/trial-placement.ts';
+import { asReplacement, type TrialOutcome } from '../../objects/scheduling/trial-placement.ts';
 import { isReplicated, nodesWithReplicas } from '../../objects/storage/replicated-volumes.ts';
 import { claimRemedy, goalOf } from '../../objects/storage/survival-goal.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
@@ -272,7 +273,7 @@ function podFates(
     .filter((pod) => typeof delays.get(pod) === 'number')
     .toSorted((a, b) => Number(delays.get(a)) - Number(delays.get(b)));
   const placed = facts.tryPlacement({
-    pods: replaced.map((pod) => asReplacement(facts, pod)),
+    pods: replaced.map((pod) => asReplacement(facts.view, pod)),
     without: pods,
     isUsable: (node) => node !== machine,
   });
@@ -281,27 +282,16 @@ function podFates(
     const seconds = delays.get(pod)!;
     if (typeof seconds !== 'number') return { pod, ...seconds };
     const { node, why } = outcomes.get(pod.metadata.uid)!;
-    return node === undefined
-      ? {
-          pod,
-          lacksCapacity: true,
-          why: `no other machine could run it: ${why}`,
-          remedy: 'add a machine that can, or relax its requests and selectors',
-        }
-      : { pod, replacement: { node, seconds } };
+    if (node === undefined)
+      return {
+        pod,
+        lacksCapacity: true,
+        why: `no other machine could run it: ${why}`,
+        remedy: 'add a machine that can, or relax its requests and selectors',
+      };
+    const obstacle = imageObstacle(facts, pod, { machines: [machine], fate: 'lost' });
+    return { pod, ...(obstacle ?? { replacement: { node, seconds } }) };
   });
-}
-
-/** A pod without a status counts as new, so it stays tied to a node that its template names. */
-function asReplacement({ view }: ForecastFacts, pod: Pod): Pod {
-  const { kind, name = '' } = controllerOf(pod) ?? {};
-  const owner =
-    kind === 'ReplicaSet' || kind === 'StatefulSet'
-      ? view.get(kind, pod.metadata.namespace, name)
-      : undefined;
-  return owner?.spec?.template?.spec?.nodeName === undefined
-    ? pod
-    : { metadata: pod.metadata, spec: pod.spec! };
 }
 
 /** The workloads of a spread namespace that other zones take over although only this machine is lost. */

@@ -1,5 +1,6 @@
 // Gives simulated machines what `skein install` gives real ones: images, all storage classes, moves, reboots and upgrades.
 
+import type { LostModule } from '../../../../actors/objects/storage/next-kernel.ts';
 import { zoneHttpAdapter } from '../../../../actors/api/http/zone-http-adapter.ts';
 import type { MachineMaintenance } from '../../../../actors/node/upgrade/machine-maintenance.ts';
 import { leaveZone } from '../../../../actors/peer/leaving.ts';
@@ -50,6 +51,8 @@ export interface InstalledMachine {
   refusesReboots: boolean;
   /** The program that inhibits a shutdown. */
   inhibitor?: string | undefined;
+  /** What its next kernel lacks. */
+  lostModules?: readonly LostModule[];
   /** Whether copies to its volumes fail for lack of space. */
   isFull: boolean;
   /** The reboots that its peer has begun. */
@@ -150,6 +153,7 @@ export function createInstalledMachines(
 
   const maintenanceOf = (member: Member): MachineMaintenance => ({
     rebootRefusal: undefined,
+    lostModules: () => of(member).lostModules ?? [],
     upgradeRefusal: undefined,
     architecture: 'x64',
     boot: `${member.name}/${of(member).boots}`,
