@@ -3,8 +3,10 @@
 export interface OwnAddresses {
   /** For traffic between machines. It is 127.0.0.1 until the machine has had an address. */
   readonly internal: string;
-  /** The addresses that the machine has now, the internal one first. */
+  /** The addresses that the machine has now, the internal one first, without floating /32 addresses. */
   readonly all: readonly string[];
+  /** Every address at which clients may reach the machine, floating ones too. None of a bridge for containers. */
+  readonly reachable?: readonly string[];
   /** The source addresses of the default routes. Behind 1:1 NAT, packets for a public address arrive at these. */
   readonly defaults: readonly string[];
   /** For clients, unless the user has given others. */

@@ -25,19 +25,18 @@ export function addressSummary(
   given: readonly string[] | undefined,
   flag?: string,
 ): string {
-  const { internal, detectedPublic } = addressesFor(network, choice);
+  const { internal, all, detectedPublic } = addressesFor(network, choice);
   const outer = network.addresses.filter(
-    ({ address, link }) => address === internal || !isInnerLink(link),
+    ({ address, link }) => address === internal || (all.includes(address) && !isInnerLink(link)),
   );
   if (outer.length === 0)
     return 'This machine has no network address yet. The peer takes the first one that it gets.\n';
   const clients = given ?? detectedPublic;
   if (outer.length === 1 && clients.length === 0) return '';
   const { link } = outer.find(({ address }) => address === internal) ?? {};
+  // Another address of the same interface is a floating or an anchor address, not a network of its own.
   const hints = outer
-    .filter(
-      ({ address }) => choice.origin === 'default' && isPrivate(address) && address !== internal,
-    )
+    .filter((one) => choice.origin === 'default' && isPrivate(one.address) && one.link !== link)
     .map(
       ({ address, link: name }) =>
         `To keep the cluster's traffic on ${name}, join the other machines by ${address}.\n`,
@@ -54,9 +53,7 @@ export function addressSummary(
 }
 
 /** Throws if `--internal-ip` is not an address of this machine. */
-export async function describeAddresses(
-  options: AddressOptions & { readonly publicAddresses?: readonly string[] | undefined },
-): Promise<string> {
+export async function describeAddresses(options: AddressOptions): Promise<string> {
   if (isPinned(options)) return '';
   const network = await readMachineNetwork();
   return addressSummary(

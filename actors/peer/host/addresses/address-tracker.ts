@@ -6,13 +6,15 @@ import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { parseHostPort, writePrivateFile } from '../../../../mesh/index.ts';
 import { SkeinError, untilSharedWakeup, type Clock } from '../../../../runtime/index.ts';
-import { fixedAddress, type AddressSource } from '../../../objects/routing/own-addresses.ts';
+import { fixedAddress } from '../../../objects/routing/own-addresses.ts';
+import type { AddressSource, OwnAddresses } from '../../../objects/routing/own-addresses.ts';
 import { dataPaths } from '../host-data.ts';
 import { isWildcard, type HostOptions } from '../host-options.ts';
 import {
   addressChoiceSchema,
   addressesFor,
   choiceOf,
+  followedChoice,
   renewChoice,
   upgradedChoice,
 } from './address-choice.ts';
@@ -31,7 +33,7 @@ export interface AddressTracker extends AddressSource {
 
 export type AddressOptions = Pick<
   HostOptions,
-  'dataDirectory' | 'internalAddress' | 'join' | 'log' | 'meshListen'
+  'dataDirectory' | 'internalAddress' | 'join' | 'log' | 'meshListen' | 'publicAddresses'
 >;
 
 async function readChoice(path: string): Promise<AddressChoice | undefined> {
@@ -46,11 +48,12 @@ async function readChoice(path: string): Promise<AddressChoice | undefined> {
 /** Undefined for a host on this machine, which says nothing about its networks. */
 async function choiceToward(
   network: MachineNetwork,
+  choice: AddressChoice,
   host: string,
 ): Promise<AddressChoice | undefined> {
   const source = stableSource(network.addresses, await sourceToward(host));
   const isLocal = network.addresses.some(({ address }) => address === host);
-  return source === undefined || isLocal ? undefined : choiceOf(network, source, 'cluster');
+  return source === undefined || isLocal ? undefined : followedChoice(network, choice, source);
 }
 
 /** Throws if `--internal-ip` is new, and not an address of this machine. */
@@ -63,7 +66,9 @@ export async function firstChoice(
   const stored = isMember ? await readChoice(paths.addresses) : undefined;
   if (internalAddress !== undefined) {
     const given = choiceOf(network, internalAddress, 'flag');
-    if (given.link !== undefined) return given;
+    const isSame = stored?.address === internalAddress;
+    if (given.link !== undefined)
+      return { ...given, sources: stored?.sources, ...(isSame && { beside: stored.beside }) };
     // The address may come later, or DHCP may have replaced it.
     if (stored?.flag === internalAddress) return stored;
     const own = network.addresses.map(({ address, link }) => `${address} (${link})`).join(', ');
@@ -75,8 +80,9 @@ export async function firstChoice(
   // Without the flag, the machine takes the address by which it reaches a member again.
   if (stored?.origin === 'flag') return { ...stored, origin: 'default' };
   if (isMember) return stored ?? upgradedChoice(network);
-  const joined = join && (await choiceToward(network, parseHostPort(join.address).host));
-  return joined ?? { origin: 'default' };
+  const first: AddressChoice = { origin: 'default' };
+  const joined = join && (await choiceToward(network, first, parseHostPort(join.address).host));
+  return joined ?? first;
 }
 
 /** A peer that listens on one address has only that address. */
@@ -104,14 +110,22 @@ export async function trackAddresses(
   let network = await readMachineNetwork();
   let choice = await firstChoice(network, options);
   let hadIpv4 = (await readChoice(path))?.hadIpv4 === true;
-  let current = addressesFor(network, { ...renewChoice(network, choice), hadIpv4 });
+  const addressesOf = (chosen: AddressChoice): OwnAddresses => ({
+    ...addressesFor(network, chosen),
+    // `--public-ip none` keeps published ports on the internal address.
+    ...(options.publicAddresses?.length === 0 && { reachable: [] }),
+  });
+  let current = addressesOf({ ...renewChoice(network, choice), hadIpv4 });
+  let missingSinceMs: number | undefined;
   let stored = await readFile(path, 'utf8').catch(() => '');
   let saving = Promise.resolve();
 
   const adopt = (next: AddressChoice): Promise<void> => {
     hadIpv4 ||= network.defaults.some((address) => isIP(address) === 4);
-    choice = { ...renewChoice(network, next), hadIpv4 };
-    const addresses = addressesFor(network, choice);
+    const nowMs = clock.monotonicMs();
+    choice = { ...renewChoice(network, next, nowMs - (missingSinceMs ?? nowMs)), hadIpv4 };
+    const addresses = addressesOf(choice);
+    missingSinceMs = addresses.missing === undefined ? undefined : (missingSinceMs ?? nowMs);
     if (!isDeepStrictEqual(addresses, current)) {
       current = addresses;
       log.info('the addresses of this machine have changed', {
@@ -149,7 +163,7 @@ export async function trackAddresses(
     },
     isProvisional: () => choice.origin === 'default',
     followMember: async (member) => {
-      const next = await choiceToward(network, member);
+      const next = await choiceToward(network, choice, member);
       if (next !== undefined && choice.origin === 'default' && !isStopped) await adopt(next);
     },
     stop: () => {

@@ -10,8 +10,9 @@ import type { LinkAddress, MachineNetwork } from './address-choice.ts';
 
 /** Unused addresses, which only a default route leads to. */
 const FAR_ADDRESSES = ['192.88.99.1', '2001:2::1'];
-/** Temporary, failed duplicate detection, deprecated and tentative. Load balancer addresses are deprecated. */
-const UNSTABLE_FLAGS = 0x01 | 0x08 | 0x20 | 0x40;
+/** Temporary, failed duplicate detection, and tentative. */
+const UNSTABLE_FLAGS = 0x01 | 0x08 | 0x40;
+const DEPRECATED_FLAG = 0x20;
 const IPV6_ADDRESSES = '/proc/net/if_inet6';
 
 /** The address from which the kernel would send to this host. Undefined if there is no route. */
@@ -27,32 +28,35 @@ export async function sourceToward(host: string): Promise<string | undefined> {
 }
 
 /** Synchronous, like `networkInterfaces`: an asynchronous read costs an idle peer four wake-ups. */
-function unstableAddresses(): ReadonlySet<string> {
+function ipv6Flags(): ReadonlyMap<string, number> {
   const table = existsSync(IPV6_ADDRESSES) ? readFileSync(IPV6_ADDRESSES, 'latin1') : '';
-  const rows = [...table.matchAll(/^(\w{32}) \w+ \w+ \w+ (\w+)/gm)];
-  return new Set(
-    rows
-      .filter(([, , flags]) => (Number.parseInt(flags!, 16) & UNSTABLE_FLAGS) !== 0)
-      .map(([, digits]) => ipaddr.fromByteArray([...Buffer.from(digits!, 'hex')]).toString()),
+  return new Map(
+    [...table.matchAll(/^(\w{32}) \w+ \w+ \w+ (\w+)/gm)].map(([, digits, flags]) => [
+      ipaddr.fromByteArray([...Buffer.from(digits!, 'hex')]).toString(),
+      Number.parseInt(flags!, 16),
+    ]),
   );
 }
 
 export async function readMachineNetwork(): Promise<MachineNetwork> {
-  const unstable = unstableAddresses();
+  const flags = ipv6Flags();
+  const has = (address: string, mask: number): boolean => ((flags.get(address) ?? 0) & mask) !== 0;
   const sources = await Promise.all(FAR_ADDRESSES.map(sourceToward));
   const links = Object.entries(networkInterfaces()).filter(([link]) => !isPodLink(link));
-  const addresses = links.flatMap(([link, all = []]): readonly LinkAddress[] =>
+  const usable = links.flatMap(([link, all = []]): readonly LinkAddress[] =>
     all
       .filter(
         ({ address, internal }) =>
-          !internal && !unstable.has(address) && ipaddr.parse(address).range() !== 'linkLocal',
+          !internal &&
+          !has(address, UNSTABLE_FLAGS) &&
+          ipaddr.parse(address).range() !== 'linkLocal',
       )
-      // A further IPv4 address without a network is that of a load balancer, or a floating one.
-      .filter(({ cidr }, index) => index === 0 || cidr?.endsWith('/32') !== true)
-      .map(({ address }) => ({ address, link })),
+      .map(({ address, netmask }) => ({ address, link, isHost: netmask === '255.255.255.255' })),
   );
+  const addresses = usable.filter(({ address }) => !has(address, DEPRECATED_FLAG));
+  const deprecated = usable.filter(({ address }) => has(address, DEPRECATED_FLAG));
   const defaults = sources.flatMap((source) => stableSource(addresses, source) ?? []);
-  return { addresses, defaults };
+  return { addresses, deprecated, defaults };
 }
 
 /** The source address itself, or the stable address of its interface if it is a temporary one. */

@@ -4,11 +4,15 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import fc from 'fast-check';
 import {
+  addressChoiceSchema,
   addressesFor,
   choiceOf,
   familiesFor,
+  followedChoice,
   renewChoice,
+  SUCCESSION_TIMEOUT_MS,
   upgradedChoice,
   type AddressChoice,
   type MachineNetwork,
@@ -24,12 +28,16 @@ import {
   type OwnAddresses,
 } from '../../../../../actors/objects/routing/own-addresses.ts';
 
-/** Each word is `LINK=ADDRESS`. A star marks the source of a default route. */
+/** Each word is `LINK=ADDRESS` or `LINK=ADDRESS/32`. A star marks the source of a default route. */
 function networkOf(text: string): MachineNetwork {
-  const words = [...text.matchAll(/(\S+)=([^\s*]+)(\*?)/g)];
+  const words = [...text.matchAll(/(\S+)=([^\s*/]+)(\/32)?(\*?)/g)];
   return {
-    addresses: words.map(([, link, address]) => ({ link: link!, address: address! })),
-    defaults: words.flatMap(([, , address, star]) => (star ? address! : [])),
+    addresses: words.map(([, link, address, host]) => ({
+      link: link!,
+      address: address!,
+      isHost: host !== undefined,
+    })),
+    defaults: words.flatMap(([, , address, , star]) => (star ? address! : [])),
   };
 }
 
@@ -79,6 +87,139 @@ describe('the internal address', () => {
     const machine = 'eth0=10.0.0.2 eth1=203.0.113.2*';
     const { internal, detectedPublic } = addressesAt(upgradedChoice(networkOf(machine)), machine);
     assert.deepEqual([internal, detectedPublic], ['10.0.0.2', []]);
+  });
+});
+
+/** The machine's addresses after each state in turn. The choice goes through its file, as at a restart. */
+function history(first: AddressChoice, ...states: readonly string[]): readonly OwnAddresses[] {
+  let choice = first;
+  return states.map((state) => {
+    const missingMs = state.includes('later') ? SUCCESSION_TIMEOUT_MS : 0;
+    const text = JSON.stringify(renewChoice(networkOf(state), choice, missingMs));
+    choice = addressChoiceSchema.parse(JSON.parse(text));
+    return addressesFor(networkOf(state), choice);
+  });
+}
+
+describe('a machine with further addresses', () => {
+  const OWN = 'eth0=203.0.113.2/32';
+  const FLOATING = 'eth0=198.51.100.9/32';
+  const cases: readonly (readonly [string, readonly string[], readonly string[]])[] = [
+    ['is installed with a floating one listed first', [`${FLOATING} ${OWN}*`], ['203.0.113.2']],
+    [
+      'gets a floating one that becomes the source of its route',
+      [`${OWN}*`, `${FLOATING}* ${OWN}`],
+      ['203.0.113.2', '203.0.113.2'],
+    ],
+    [
+      'boots with the floating one before DHCP answers',
+      [`${FLOATING} ${OWN}*`, `${FLOATING}* later`, `${FLOATING} ${OWN}*`],
+      ['203.0.113.2', '203.0.113.2', '203.0.113.2'],
+    ],
+    [
+      'sees a floating one for the first time at such a boot',
+      [`${OWN}*`, FLOATING, `${FLOATING} ${OWN}*`],
+      ['203.0.113.2', '198.51.100.9', '203.0.113.2'],
+    ],
+    [
+      "follows DHCP, and not keepalived's secondary address",
+      ['eth0=10.0.0.2* eth0=10.0.0.100', 'eth0=10.0.0.100*', 'eth0=10.0.0.100* eth0=10.0.0.7'],
+      ['10.0.0.2', '10.0.0.2', '10.0.0.7'],
+    ],
+    [
+      'returns from that address after a long outage of DHCP',
+      [
+        'eth0=10.0.0.2* eth0=10.0.0.100',
+        'eth0=10.0.0.100* later',
+        'eth0=10.0.0.100* eth0=10.0.0.2',
+      ],
+      ['10.0.0.2', '10.0.0.100', '10.0.0.2'],
+    ],
+    [
+      'follows a new IPv6 prefix once the old one is gone',
+      ['eth0=2001:db8:2::2* eth0=2001:db8:1::2', 'eth0=2001:db8:1::2* later'],
+      ['2001:db8:2::2', '2001:db8:1::2'],
+    ],
+    [
+      'gets a floating IPv6 address, which the kernel prefers',
+      ['eth0=2001:db8::2*', 'eth0=2001:db8::99* eth0=2001:db8::2'],
+      ['2001:db8::2', '2001:db8::2'],
+    ],
+    [
+      'never takes its anchor address',
+      ['eth0=10.10.0.5 eth0=203.0.113.2*', 'eth0=10.10.0.5 later'],
+      ['203.0.113.2', '203.0.113.2'],
+    ],
+  ];
+  for (const [name, states, expected] of cases)
+    it(name, () => {
+      assert.deepEqual(
+        history(FIRST, ...states).map(({ internal }) => internal),
+        expected,
+      );
+    });
+
+  it('keeps its public address, also for the certificate, and is reachable at the floating one', () => {
+    const lan = 'eth1=10.0.0.2/32 docker0=172.17.0.1';
+    const [, now] = history(
+      joinedBy('10.0.0.2', lan),
+      `${OWN}* ${lan}`,
+      `${FLOATING}* ${OWN} ${lan}`,
+    );
+    assert.deepEqual(now!.detectedPublic, ['203.0.113.2']);
+    assert.deepEqual(now!.all, ['10.0.0.2', '203.0.113.2', '172.17.0.1']);
+    assert.deepEqual(now!.reachable, ['10.0.0.2', '198.51.100.9', '203.0.113.2']);
+  });
+
+  it('follows a second machine to another network, but not to a floating address', () => {
+    const network = networkOf(`${FLOATING}* ${OWN} eth1=10.0.0.2`);
+    const followed = (source: string): string | undefined =>
+      followedChoice(network, after(FIRST, `${OWN}*`), source).address;
+    assert.deepEqual(['198.51.100.9', '10.0.0.2'].map(followed), ['203.0.113.2', '10.0.0.2']);
+  });
+
+  it('returns to an overlay interface, however long that was gone', () => {
+    const [lan, overlay] = ['eth0=192.168.1.5*', 'tailscale0=100.64.0.5/32'];
+    const states = history(joinedBy('100.64.0.5', overlay), `${lan} later`, `${lan} ${overlay}`);
+    assert.deepEqual(
+      states.map(({ internal, missing }) => [internal, missing]),
+      [
+        ['192.168.1.5', '100.64.0.5'],
+        ['100.64.0.5', undefined],
+      ],
+    );
+  });
+
+  it('has its own address whenever that is present, in any order, with any route and after any outage', () => {
+    const floating = [
+      'eth0=198.51.100.9/32',
+      'eth0=198.51.100.10/32',
+      'eth0=10.10.0.5',
+      'eth0=203.0.113.100',
+    ];
+    const histories = fc.constantFrom(OWN, 'eth0=203.0.113.2').chain((own) => {
+      const state = fc
+        .tuple(fc.shuffledSubarray([own, ...floating]), fc.nat(5), fc.boolean())
+        .map(([words, source, isLater]) =>
+          [
+            ...words.map((word, at) => (at === source ? `${word}*` : word)),
+            isLater ? 'later' : '',
+          ].join(' '),
+        );
+      const first = fc.shuffledSubarray([`${own}*`, ...floating], { minLength: 5 });
+      return fc.tuple(first, fc.array(state, { maxLength: 12 }));
+    });
+    fc.assert(
+      fc.property(histories, ([first, later]) => {
+        const states = [first.join(' '), ...later];
+        for (const [at, { internal, all }] of history(FIRST, ...states).entries()) {
+          assert.doesNotMatch(internal, /^198\.|^10\./);
+          if (states[at]!.includes('=203.0.113.2'))
+            assert.deepEqual([internal, all[0]], ['203.0.113.2', '203.0.113.2']);
+        }
+      }),
+      { numRuns: 500 },
+    );
   });
 });
 
@@ -144,6 +285,7 @@ describe('what `skein install` says about addresses', () => {
       textOf(CLOUD),
       /^Internal address: 203\.0\.113\.2 \(eth0\)[^]*on eth1, join the other machines by 10\.0\.0\.2/,
     );
+    assert.deepEqual(textOf(`eth0=10.10.0.5 ${CLOUD}`).match(/by 10\S+/g), ['by 10.0.0.2.']);
     assert.equal(textOf('eth0=10.0.0.2* docker0=172.17.0.1'), '');
   });
 });
