@@ -44,6 +44,8 @@ export interface CandidatePath {
   /** The WireGuard key of the other machine. */
   readonly key: string | undefined;
   readonly podPort: number;
+  /** Whether pods send IPv6 over the path. */
+  readonly hasIpv6: boolean;
 }
 
 /** The MTU of this path; undefined if no probe gets through. Pods keep using their current path meanwhile. */
@@ -72,9 +74,10 @@ export async function discoverPathMtu(
       if (!(await passes(SMALL_BYTES, HANDSHAKE_ATTEMPTS))) continue;
       const underlay = (await currentEndpoint(links, path)) ?? address;
       const most = (await underlayMtu(links, probes, path, underlay)) - OVERHEAD_BYTES[path.link];
-      // IPv6 needs the least size, even if the underlay has to fragment it.
+      // IPv6 needs its minimum, even if the underlay has to fragment it. IPv4 also fits a tunnel inside a tunnel.
+      const least = path.hasIpv6 ? LEAST_MTU : Math.min(LEAST_MTU, most);
       const sizes = [most, TUNNEL_MTU].filter((mtu) => mtu > LEAST_MTU && mtu <= most);
-      for (const mtu of new Set([...sizes, LEAST_MTU])) {
+      for (const mtu of new Set([...sizes, least])) {
         if (await passes(mtu, ATTEMPTS)) return mtu;
       }
     }

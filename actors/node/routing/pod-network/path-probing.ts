@@ -40,7 +40,8 @@ export function startSearches(state: PodNetworkState, working: Working, ctx: Ctx
     const { ranges, key } = machine;
     const { range, ...ends } = endsOf(own, ranges);
     const words = routeArguments(range, linkAddress(ranges[0]!), candidate.link, candidate.host);
-    const searched = { ...candidate, ...ends, words, key, podPort: own.podPort };
+    const hasIpv6 = ranges.some((one) => one.includes(':'));
+    const searched = { ...candidate, ...ends, words, key, hasIpv6, podPort: own.podPort };
     ctx.run(
       async (signal) =>
         (await isOneWay(state, working, machine, candidate.link))

@@ -83,10 +83,10 @@ describe('the MTU of a path', () => {
     await sh(SPACES.map((space) => `ip netns del ${space}`).join('; '));
   });
 
-  const discover = async (link: DirectLink, host: string, key?: string) => {
+  const discover = async (link: DirectLink, host: string, key?: string, hasIpv6 = false) => {
     for (const [index, links] of [a, b].entries()) {
       const up = [
-        `ip address add 10.244.0.${index + 1}/24 dev ${link}`,
+        `ip address replace 10.244.0.${index + 1}/24 dev ${link}`,
         `ip link set ${link} mtu 65000 up`,
       ];
       unwrap(await links.run(up));
@@ -99,6 +99,7 @@ describe('the MTU of a path', () => {
       to: '10.244.0.2',
       words: `dev ${link}`,
       podPort: 7_480,
+      hasIpv6,
     };
     return discoverPathMtu(a, probes, path, new AbortController().signal);
   };
@@ -108,13 +109,16 @@ describe('the MTU of a path', () => {
     [1_410, '', 1_340],
     [1_500, 'the router', 1_430],
     [9_001, 'the machine', 1_430],
-    [1_280, '', 1_280],
+    [1_280, '', 1_210],
   ] as const) {
     it(`is ${expected} for VXLAN over ${mtu}${silent && `, if ${silent} sends no ICMP errors`}`, async () => {
       await sh(`${network(mtu)}\n${silent && dropIcmp(silent === 'the router' ? R : B)}`);
       unwrap(await a.run(['ip link add skein-lan type vxlan id 1 remote 10.0.3.2 dstport 7481']));
       unwrap(await b.run(['ip link add skein-lan type vxlan id 1 remote 10.0.1.1 dstport 7481']));
       assert.equal(await discover('skein-lan', '10.0.3.2'), expected);
+      if (mtu > 1_280) return;
+      const hasIpv6 = true;
+      assert.equal(await discover('skein-lan', '10.0.3.2', undefined, hasIpv6), 1_280);
     });
   }
 
