@@ -7,6 +7,8 @@ import {
 } from '../node/containers/node-status/node-registration.ts';
 import { nodeStatusActor } from '../node/containers/node-status/node-status-actor.ts';
 import { createListenerRegistry } from '../node/routing/listener-status.ts';
+import { publishableAddresses } from '../objects/routing/further-addresses.ts';
+import { networkOf } from '../objects/routing/zone-network.ts';
 import { openDevices } from './containers/devices.ts';
 import { startFencing, type Fencing } from './containers/fencing.ts';
 import { openPodAccess, publishNodeAddress, registrationOf } from './node-basics.ts';
@@ -91,6 +93,7 @@ async function openNodeParts(
   const { reserved, ...serviceNetwork } = await openServiceNetwork(
     ports,
     deps,
+    options.name,
     podNetwork?.hasIpv6,
   );
   const access = openPodAccess(options.name, deps, driver);
@@ -103,6 +106,7 @@ async function openNodeParts(
     loopbackRange: addresses.loopbackRange,
     nodeAddress: addresses.nodeAddress(),
     detectedPublic: addresses.machine.current().detectedPublic,
+    publishable: publishableAddresses(addresses.machine.current(), networkOf(store.view)),
     drivers: [driver.name],
     api: options.api().replace('https://', ''),
     kubeletPort,

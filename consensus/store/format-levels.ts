@@ -114,6 +114,7 @@ export const LEVELS = [
         'Backups store volumes as changed blocks, with their images, and a move may restore a claim.',
       'late-writer-marks':
         'A pod that is older than its claim becomes a single writer when it is scheduled.',
+      'floating-addresses': 'Published ports may answer at all addresses of a machine.',
     },
   },
 ] as const;

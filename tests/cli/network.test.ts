@@ -54,12 +54,21 @@ describe('the networks of a cluster', () => {
     assert.ok(await grows('set', '--grow-pod-ranges', 'yes'));
   });
 
+  it('publish ports at floating addresses only on request, after the upgrade is finished', async () => {
+    assert.match((await api.skein(['network'])).out, /^Published ports +only at the internal/m);
+    const set = ['network', 'set', '--publish-on', 'all'];
+    assert.match((await api.skein(set)).err, /skein upgrade finish/);
+    put(levelKey, '5');
+    assert.match((await api.skein(set)).out, /^Published ports +at all addresses/m);
+  });
+
   const refused: readonly (readonly [readonly string[], RegExp])[] = [
     [['--service-range', '10.112.0.0/12'], /cannot be changed/],
     [['--pod-range', '10.9.0.0/16'], /belongs to peer-3/],
     [['--pod-port', '80'], /podPort/],
     [['--pod-port', '65534'], /podPort/],
     [['--load-balancers', 'nobody'], /loadBalancers/],
+    [['--publish-on', 'some'], /publishOn.*"primary".*not "some"/],
     [['--trusted-lan', 'perhaps'], /is not yes or no/],
     [[], /Specify the change with a flag/],
   ];

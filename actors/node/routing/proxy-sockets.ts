@@ -81,7 +81,9 @@ export function socketsOf(
     ...own,
     ...(nodePort === undefined
       ? []
-      : [socket(` nodePort ${nodeAddress} ${nodePort}`, nodeAddress, nodePort, atNode)]),
+      : (route.listenAddresses ?? [nodeAddress]).map((host) =>
+          socket(` nodePort ${host} ${nodePort}`, host, nodePort, atNode),
+        )),
     ...(addresses.hasClusterAddresses && clusterIP !== ''
       ? [socket(` clusterIP ${clusterIP}`, clusterIP, port)]
       : []),

@@ -80,6 +80,8 @@ export interface Route {
   readonly outside: ExternalAccess;
   /** This machine's addresses for the route's node port and load balancer, if it has one. */
   readonly machineAddresses?: readonly string[];
+  /** The addresses at which the userspace proxy listens for the node port, if the kernel does not route it. */
+  readonly listenAddresses?: readonly string[];
   /**
    * Set if clients reach this machine only by an IP family that the Service lacks: the local address of the userspace
    * proxy listener that serves them.

@@ -33,7 +33,12 @@ import { directness, type PodPaths } from './pod-network/pod-paths.ts';
 import { answerHealth } from './services/health-check-node-port.ts';
 import { proxiedService } from './services/proxied-services.ts';
 import { virtualIpRoutes } from './services/virtual-ip-routes.ts';
-import { contestedPorts, watchHostPorts, ownedFrontends } from './services/owned-ports.ts';
+import {
+  contestedPorts,
+  furtherHere,
+  watchHostPorts,
+  ownedFrontends,
+} from './services/owned-ports.ts';
 import type { PortOwnership } from './services/owned-ports.ts';
 import type { KernelServices } from './services/kernel-services.ts';
 import { familyOf, withoutProxy, type Frontend } from './services/frontends.ts';
@@ -127,6 +132,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
     const markSynced = kernel?.begin() ?? (() => undefined);
     const zone = (): string | undefined => topologyZoneOf(view, nodeName);
     const stopPorts = options.ports?.watch(() => ctx.self.tell({ type: 'ports' }));
+    kernel?.putFurther(furtherHere(options));
     const pods = kernel && watchHostPorts(options, kernel, ctx.log);
     const state: RoutingState = {
       ...options,
@@ -188,6 +194,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
         reassignPorts(state);
         break;
       case 'moved':
+        state.kernel?.putFurther(furtherHere(state));
         for (const service of allServices(state.view)) state.changes.services.add(service);
         refresh(state, ctx);
         state.refreshPods?.();

@@ -3,6 +3,7 @@
 // DNAT comes before the firewall, which therefore never sees a Service's port. So Skein's table repeats these rules,
 // and matches them against the address and port that the client asked for.
 
+import { isInPool } from './address-pool.ts';
 import { JUMPS_LIMIT, PROTOCOLS } from './host-firewall.ts';
 import type { Condition, Family, FirewallChain } from './host-firewall.ts';
 
@@ -83,6 +84,24 @@ export function denialsOf({ family, hook, name, table }: FirewallChain): readonl
     ({ protocols, conditions }) => conditions.length === 0 && protocols.length === PROTOCOLS.length,
   );
   return upToLastDenial(end < 0 ? rules : rules.slice(0, end));
+}
+
+/** The nftables set of the further addresses at which this machine publishes ports. */
+export const FURTHER_SET = 'further-addresses';
+
+/** The rule, and for a denial that names one of the machine's primary addresses a copy for its further addresses. */
+export function withFurtherAddresses(
+  rule: FlatRule,
+  primary: readonly string[],
+): readonly FlatRule[] {
+  const named = rule.conditions.filter(({ field }) => field === 'destination');
+  const covers = (address: string): boolean =>
+    named.every(({ values, isNegated }) => isInPool(values, address) !== isNegated);
+  const positive = named.filter(({ isNegated }) => !isNegated);
+  if (rule.verdict === 'allow' || positive.length === 0 || !primary.some(covers)) return [rule];
+  const further = { field: 'destination', values: [`@${FURTHER_SET}`], isNegated: false } as const;
+  const others = rule.conditions.filter((one) => !positive.includes(one));
+  return [rule, { ...rule, conditions: [...others, further] }];
 }
 
 /** The rule in nft syntax, for a chain of its own. */

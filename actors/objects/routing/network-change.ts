@@ -30,6 +30,7 @@ export const networkChange = z.strictObject({
   podPort: z.number().int().min(PORTS.least).max(PORTS.most).optional(),
   pool: ranges.optional(),
   loadBalancers: z.enum(['skein', 'others']).optional(),
+  publishOn: z.enum(['all', 'primary']).optional(),
 });
 
 /** The addresses that are already in use. */

@@ -30,6 +30,11 @@ const zoneNetworkSchema = z.object({
    * installed.
    */
   loadBalancers: z.enum(['skein', 'others']),
+  /**
+   * Whether published ports answer at all addresses of a machine, or only at the primary ones, which its Node has. A
+   * zone that an earlier release created lacks the field, which means `primary`.
+   */
+  publishOn: z.enum(['all', 'primary']).optional(),
 });
 export type ZoneNetwork = RecordValue<typeof zoneNetworkSchema>;
 

@@ -1,10 +1,12 @@
 // Makes the cluster addresses of Services local on this machine, and opens its nftables rules.
 
+import type { FirewallSettings } from '../../node/routing/nftables/firewall-openings.ts';
 import { openNftables } from '../../node/routing/nftables/open-nftables.ts';
+import { primaryAddresses } from '../../node/routing/services/machine-frontends.ts';
 import { networksToAvoid } from '../../objects/routing/pod-range-growth.ts';
 import { podRangeConflict } from '../../objects/routing/range-choice.ts';
 import { reservedIn } from '../../objects/routing/reserved-addresses.ts';
-import { networkOf } from '../../objects/routing/zone-network.ts';
+import { networkOf, type ZoneNetwork } from '../../objects/routing/zone-network.ts';
 import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 
@@ -18,7 +20,8 @@ export type ServiceNetwork = Pick<
 
 export async function openServiceNetwork(
   { clock, log, services }: PeerPorts,
-  { store, mesh }: OpenedParts,
+  { store, mesh, objects }: OpenedParts,
+  node: string,
   hasIpv6 = true,
 ): Promise<ServiceNetwork> {
   const network = networkOf(store.view);
@@ -41,8 +44,12 @@ export async function openServiceNetwork(
     });
   }
   const openMachine = range?.ok === true ? services.clusterNetwork?.openPackets : undefined;
-  const nftables =
-    openMachine && (await openNftables(openMachine, () => networkOf(store.view), clock, log));
+  const settings = (): ZoneNetwork & FirewallSettings => {
+    const own = services.machineAddresses?.current();
+    const primary = own ? primaryAddresses(own, objects.view.get('Node', '', node)) : [];
+    return { ...networkOf(store.view), primaryAddresses: primary };
+  };
+  const nftables = openMachine && (await openNftables(openMachine, settings, clock, log));
   const podRangeProblem = podRangeConflict(network.pods, used);
   if (podRangeProblem !== undefined) {
     log.warn('this machine cannot reach all pods of other machines', { why: podRangeProblem });

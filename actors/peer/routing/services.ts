@@ -17,6 +17,7 @@ import { createRangeTest, podRangesOf } from '../../node/routing/pod-network/rem
 import { tunnelAddress } from '../../node/routing/pod-network/route-plan.ts';
 import { routingActor, type RoutingMessage } from '../../node/routing/routing-actor.ts';
 import { createKernelServices } from '../../node/routing/services/kernel-services.ts';
+import { publishingSource } from '../../node/routing/services/machine-frontends.ts';
 import { isProxiedByOthers } from '../../node/routing/services/proxied-services.ts';
 import { routedVirtualIps } from '../../node/routing/services/virtual-ip-routes.ts';
 import { createServiceRanges } from '../../objects/routing/added-ranges.ts';
@@ -70,6 +71,7 @@ export function spawnRouting(
       balancer,
       remoteZones,
       ...addresses,
+      machine: publishingSource(addresses.machine, store),
       nodeName: node,
       serviceRanges: network.services,
       hasClusterAddresses,

@@ -31,7 +31,11 @@ function showNetwork({ store: { view }, objects }: NetworkDependencies) {
   const held = heldRanges(view);
   const names = [...new Set(held.values())].sort();
   return {
-    spec: { ...network, growsPods: growsPodRanges(network) },
+    spec: {
+      ...network,
+      growsPods: growsPodRanges(network),
+      publishOn: network.publishOn ?? 'primary',
+    },
     status: {
       api: apiAddressOf(network),
       dns: dnsAddressOf(network),
@@ -56,6 +60,11 @@ export type NetworkObject = SettingsObject<ReturnType<typeof showNetwork>>;
 export function networks({ store, objects }: NetworkDependencies): ExtraResource {
   const { view } = store;
   const change = (fields: z.infer<typeof networkChange>): Result<ZoneNetwork> => {
+    if (fields.publishOn === 'all' && !hasLevelFeature(view, 'floating-addresses')) {
+      const remedy = 'finish the upgrade first, with `skein upgrade finish`';
+      const message = `peers of an earlier release would ignore publishOn: all: ${remedy}`;
+      return failed(new SkeinError('invalid', message));
+    }
     const old = networkOf(view);
     const given = Object.entries(fields).filter(([, value]) => value !== undefined);
     const isChosen = fields.pods !== undefined && fields.pods.join() !== old.pods.join();
@@ -84,7 +93,9 @@ export function networks({ store, objects }: NetworkDependencies): ExtraResource
       'ranges, and `pool` has the addresses for load balancers. With `growsPods`, the zone adds ' +
       'pod ranges by itself; a change of `pods` turns that off unless it is given too. `trustsLan` leaves pod traffic on ' +
       'the LAN unencrypted, and `podPort` is its UDP port. With `loadBalancers: others`, another ' +
-      'controller serves LoadBalancer Services. The status lists the ranges and addresses in use.',
+      'controller serves LoadBalancer Services. With `publishOn: all`, published ports answer at all ' +
+      "addresses of a machine, and with `primary` only at its Node's. " +
+      'The status lists the ranges and addresses in use.',
     record: networkRecord,
     feature: 'networks',
     spec: networkChange,

@@ -6,8 +6,8 @@ export const RULE_NAMES: readonly string[] = `
   certificate-ends certificate-mismatch certificate-missing certificates claim-unbound clocks conntrack control-groups
   copies crashing datagrams disk engine evicted exposure firewall forwarding images ingress job-failed kernel links logs
   logs-errors
-  machine-lost machine-short margin members metrics missing-configuration no-address no-effect no-quorum no-room no-route nodes open-files
-  out-of-memory outdated-pods pod-failed pod-network pod-ways ports probe probe-failing protection quorum receivers
+  machine-lost machine-short margin members metrics missing-configuration no-address no-effect no-quorum no-room no-route nodes
+  not-published open-files out-of-memory outdated-pods pod-failed pod-network pod-ways ports probe probe-failing protection quorum receivers
   recovery replication requests-failing room route-down route-rejected runs-skipped safe-mode sandboxes scaled-to-zero
   selector-mismatch service-down single-writers slow-writes stuck-terminating takeover test too-few-pods url-fails
   url-path versions volumes watches webhooks wrong-port zone-unreachable zones

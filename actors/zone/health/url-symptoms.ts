@@ -9,6 +9,7 @@ import { servingAddressesOf } from '../../objects/ingress/ingress-readiness.ts';
 import { routeOf } from '../../objects/ingress/route-table.ts';
 import { slicesOfService } from '../../objects/routing/service-slices.ts';
 import { idOf } from './alert.ts';
+import { publishingLimit, standingFor } from './floating-urls.ts';
 import type { CauseFinder } from './root-causes.ts';
 import { certificatesOf } from './symptoms/certificate-symptoms.ts';
 import { dependenciesOf } from './symptoms/dependencies.ts';
@@ -80,9 +81,12 @@ export function proxyTargetOf(
   return isRestricted ? undefined : { address, port: door.port };
 }
 
-function answersAt(url: URL, service: Stored<'Service'>): boolean {
+const hostOf = ({ hostname }: URL): string => hostname.replaceAll(/^\[|\]$/g, '');
+
+/** `aliases` are other addresses at which a load balancer answers for the URL's host. */
+function answersAt(url: URL, service: Stored<'Service'>, aliases: readonly string[]): boolean {
   const { metadata, spec, status } = service;
-  const host = url.hostname.replaceAll(/^\[|\]$/g, '');
+  const host = hostOf(url);
   const isNamed =
     `${host}.`.startsWith(`${metadata.name}.${metadata.namespace}.`) &&
     /^[^.]+\.[^.]+(\.svc\b.*)?$/.test(host);
@@ -91,11 +95,13 @@ function answersAt(url: URL, service: Stored<'Service'>): boolean {
   if (recordedVirtualIps(service).includes(host)) return true;
   const addresses = [
     ...(spec?.clusterIPs ?? []),
+    ...(spec?.externalIPs ?? []),
     ...(status?.loadBalancer?.ingress ?? []).map(({ ip }) => ip),
   ];
+  const isListed = [host, ...aliases].some((address) => addresses.includes(address));
   return (spec?.ports ?? []).some(
     ({ port, nodePort }) =>
-      nodePort === portOf(url) || (port === portOf(url) && (isNamed || addresses.includes(host))),
+      nodePort === portOf(url) || (port === portOf(url) && (isNamed || isListed)),
   );
 }
 
@@ -174,10 +180,28 @@ export function urlSymptoms(
       failure ? { ...routed, ...failure, namespace: owner.namespace, causes } : routed,
     ];
   }
-  const service = view.list('Service', namespace || undefined).find((one) => answersAt(url, one));
+  const services = view.list('Service', namespace || undefined);
+  const aliases = standingFor(hostOf(url), seen);
+  const service =
+    services.find((one) => answersAt(url, one, [])) ??
+    services.find((one) => answersAt(url, one, aliases));
   if (service !== undefined) {
     const subject = subjectOf('Service', service);
-    return [...finder.symptomsOf(subject), path([serviceText(subject, seen)])];
+    const routed = path([serviceText(subject, seen)]);
+    const isExternalIP =
+      service.spec?.externalIPs?.includes(hostOf(url)) === true &&
+      service.spec.ports?.some(({ port }) => port === portOf(url)) === true;
+    const { isClosed, ...limit } =
+      (isExternalIP ? undefined : publishingLimit(hostOf(url), seen)) ?? {};
+    const closed = {
+      rule: 'not-published',
+      impact: 'outage',
+      title: `${subjectText(subject)} is not published at ${url.host}`,
+    } as const;
+    return [
+      ...finder.symptomsOf(subject),
+      { ...routed, ...limit, ...(isClosed === true && closed) },
+    ];
   }
   // An Ingress that is not served at all is in no route table.
   const ingresses = view.list('Ingress', namespace || undefined);

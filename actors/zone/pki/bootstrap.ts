@@ -127,7 +127,10 @@ export async function writeFounding(
       compare: [absentKey(clusterKey)],
       success: [
         put(clusterKey, JSON.stringify(cluster)),
-        put(networkKey, JSON.stringify({ ...FIRST_NETWORK, ...credentials.ranges })),
+        put(
+          networkKey,
+          JSON.stringify({ ...FIRST_NETWORK, publishOn: 'all', ...credentials.ranges }),
+        ),
         ...bootstrapRecords(founder, authority, clock.wallMs()),
       ],
     },

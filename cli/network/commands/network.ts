@@ -32,6 +32,12 @@ function networkText(network: Network): string {
       `UDP port ${spec.podPort}${spec.trustsLan ? ', unencrypted' : ', encrypted'}`,
     ],
     ['Load balancers', balancersText(network)],
+    [
+      'Published ports',
+      spec.publishOn === 'all'
+        ? 'at all addresses of a machine'
+        : 'only at the internal and public addresses of a machine',
+    ],
   ]);
   const nodes = status.nodes.map(({ name, ranges }) => [name, ranges.join(', ')]);
   const balanced = status.balanced.map(({ address, service }) => [address, service]);
@@ -77,6 +83,10 @@ export const networkSetCommand: Command = {
       value: 'WHOSE',
       help: 'skein, or others if a program of yours gives them addresses',
     },
+    'publish-on': {
+      value: 'WHICH',
+      help: 'all if published ports also answer at floating addresses, or primary',
+    },
     'trusted-lan': {
       value: 'YES',
       help: 'yes if pod traffic may cross the LAN unencrypted, or no',
@@ -107,6 +117,7 @@ export const networkSetCommand: Command = {
     const given = {
       pool: listOf(args.text('pool')),
       loadBalancers: args.text('load-balancers'),
+      publishOn: args.text('publish-on'),
       trustsLan: answerTo('trusted-lan'),
       growsPods: answerTo('grow-pod-ranges'),
       podPort: args.count('pod-port'),

@@ -10,6 +10,7 @@ import { RESERVED_KEY } from '../../../objects/routing/reserved-addresses.ts';
 import { PRICE_KEY } from '../../../objects/scheduling/node-price.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { advertised, withPressures } from './node-report.ts';
+import { FURTHER_KEY } from '../../../objects/routing/further-addresses.ts';
 import { DETECTED_KEY, publicAddressesOf } from '../../../objects/routing/machine-ports.ts';
 
 /** Quantities of cpu, memory and pods, and of other resources such as ephemeral-storage. */
@@ -60,6 +61,8 @@ export interface NodeSelf extends NodeSettings {
   readonly kubeletPort?: number | undefined;
   readonly nodeAddress: string;
   readonly detectedPublic?: readonly string[];
+  /** All addresses at which the machine may publish ports. */
+  readonly publishable?: readonly string[];
   /** Such as `127.70.3.0/24`; undefined when this machine has only one loopback address. */
   readonly loopbackRange?: string | undefined;
   readonly machine: Machine;
@@ -68,6 +71,9 @@ export interface NodeSelf extends NodeSettings {
   /** Addresses in the machine's networks that must not be assigned to a Service. */
   readonly reserved: readonly string[];
 }
+
+/** The most further addresses that a Node lists. */
+const FURTHER_LIMIT = 64;
 
 /** The annotation with this peer's range of loopback addresses. */
 export const LOOPBACK_RANGE_KEY = 'skein.dev/loopback-range';
@@ -88,7 +94,11 @@ export function nodeObject(
   const podRange = self.drivers.join().includes('cri') ? undefined : loopbackRange;
   const { providerID: _known, ...spec } = existing?.spec ?? {};
   const providerID = providerIdOf(self, existing);
-  const { [DETECTED_KEY]: detectedBefore, ...annotations } = existing?.metadata.annotations ?? {};
+  const {
+    [DETECTED_KEY]: detectedBefore,
+    [FURTHER_KEY]: _further,
+    ...annotations
+  } = existing?.metadata.annotations ?? {};
   const isKept =
     isSameMachine(self, existing) &&
     self.forgetsPublicAddresses !== true &&
@@ -96,6 +106,9 @@ export function nodeObject(
   const given = self.publicAddresses ?? (isKept ? publicAddressesOf(existing) : undefined);
   const detected = given === undefined ? (self.detectedPublic ?? []) : [];
   const publicAddresses = given ?? detected;
+  const further = (self.publishable ?? [])
+    .filter((address) => address !== self.nodeAddress && !publicAddresses.includes(address))
+    .slice(0, FURTHER_LIMIT);
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -106,6 +119,7 @@ export function nodeObject(
       annotations: {
         ...annotations,
         ...(detected.length > 0 && { [DETECTED_KEY]: detected.join() }),
+        ...(further.length > 0 && { [FURTHER_KEY]: further.join() }),
         'skein.dev/peer-id': self.peerId,
         'skein.dev/drivers': self.drivers.join(','),
         [LOCAL_STORAGE_KEY]: bytesQuantity(self.localStorageBytes),

@@ -10,7 +10,12 @@ import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import { REPLICATION_PORTS } from '../../../objects/storage/volume-replicas.ts';
 import { portsOf } from '../pod-network/overlay-links.ts';
 import { familyOf } from '../services/frontends.ts';
-import { denialsOf, nftRules } from '../../../objects/routing/firewall-denials.ts';
+import {
+  denialsOf,
+  FURTHER_SET,
+  nftRules,
+  withFurtherAddresses,
+} from '../../../objects/routing/firewall-denials.ts';
 import {
   catchAllOf,
   deniesByDefault,
@@ -26,7 +31,10 @@ const OURS = '-m comment --comment skein -j ACCEPT';
 
 const OTHER_MARKS = '0xffffefff';
 
-export type FirewallSettings = Pick<ZoneNetwork, 'pods' | 'podPort' | 'trustsLan'>;
+export type FirewallSettings = Pick<ZoneNetwork, 'pods' | 'podPort' | 'trustsLan'> & {
+  /** The machine's internal and public addresses. */
+  readonly primaryAddresses?: readonly string[];
+};
 
 /** Packets of the zone's pods and machines. A source address proves that only on a trusted LAN, or with another CNI. */
 const fromInside = (family: Family, then: string): readonly string[] =>
@@ -40,12 +48,14 @@ const fromInside = (family: Family, then: string): readonly string[] =>
 
 export const firewallRuleSection: RuleSection = {
   sets: (family) => {
-    const ranges = `type ${family === 'ip' ? 'ipv4_addr' : 'ipv6_addr'}; flags interval;`;
+    const addresses = `type ${family === 'ip' ? 'ipv4_addr' : 'ipv6_addr'};`;
+    const ranges = `${addresses} flags interval;`;
     return {
       // All addresses if the machine has a firewall. Otherwise it is empty, and packets skip this section.
       'set firewalled': ranges,
       'set firewall-pods': ranges,
       'set firewall-lan-pods': ranges,
+      [`set ${FURTHER_SET}`]: addresses,
       'set firewall-probe-port': 'type inet_service;',
       'map firewall-denials': 'type ct_state : verdict;',
     };
@@ -105,12 +115,16 @@ export type FirewallContent = readonly Addition[];
 export function firewallContent(
   family: Family,
   firewall: readonly FirewallChain[],
-  { pods, podPort, trustsLan }: FirewallSettings,
+  { pods, podPort, trustsLan, primaryAddresses = [] }: FirewallSettings,
 ): readonly Addition[] {
   const chains = firewall.filter((chain) => chain.family === family);
   // A connection must pass each base chain, so each has a chain of its own, from which an exception returns.
   const denials = chains
-    .map((chain) => denialsOf(chain).flatMap((rule) => nftRules(family, rule)))
+    .map((chain) =>
+      denialsOf(chain)
+        .flatMap((rule) => withFurtherAddresses(rule, primaryAddresses))
+        .flatMap((rule) => nftRules(family, rule)),
+    )
     .filter((rules) => rules.length > 0)
     .map((rules, index) => ({ type: 'chain', name: `firewall-denials-${index}`, rules }) as const);
   if (denials.length === 0 && !chains.some(deniesByDefault)) return [];

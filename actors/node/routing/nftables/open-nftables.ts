@@ -5,7 +5,7 @@ import { createSingleFlight } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../../runtime/index.ts';
 import type { MachineShell } from '../services/machine-shell.ts';
 import { familyOf } from '../services/frontends.ts';
-import { REMOVE_FIREWALL_RULES } from './firewall-openings.ts';
+import { REMOVE_FIREWALL_RULES, type FirewallSettings } from './firewall-openings.ts';
 import { startFirewallSync } from './firewall-sync.ts';
 import type { NftProgram } from './nft-port.ts';
 import type { EndpointSelectionMode } from './ruleset.ts';
@@ -46,7 +46,7 @@ export interface OpenedNftables extends Pick<HostNftables, 'shell' | 'hasShortWa
  */
 export async function openNftables(
   open: OpenHostNftables,
-  settings: () => ZoneNetwork,
+  settings: () => ZoneNetwork & FirewallSettings,
   clock: Clock,
   log: Logger,
 ): Promise<OpenedNftables | undefined> {

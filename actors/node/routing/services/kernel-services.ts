@@ -1,5 +1,6 @@
 // Syncs the frontends of Services and pods' host ports to nftables, and deletes stale conntrack entries.
 
+import { FURTHER_SET } from '../../../objects/routing/firewall-denials.ts';
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { EndpointSelectionMode, Family, RulesetChange, Ruleset } from '../nftables/ruleset.ts';
 import { ANY_PORT } from '../route-table.ts';
@@ -24,6 +25,8 @@ export interface KernelServices {
   ) => void;
   /** Adds or removes the address of a pod of this machine. */
   readonly putPod: (address: string, isHere: boolean) => void;
+  /** Replaces the machine's further addresses, at which the firewall's denials for its primary ones apply too. */
+  readonly putFurther: (addresses: readonly string[]) => void;
   /**
    * Starts a full resync, for an actor that starts or restarts. The actor puts everything, then calls the returned
    * function, which removes whatever was not put.
@@ -70,6 +73,7 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
   const pods = new Set<string>();
   let oldOwners = new Set<string>();
   let oldPods = new Set<string>();
+  let further: readonly string[] = [];
   for (const family of families) rules.change(family, fixedElements(family, network, hasShortWays));
 
   /** Deletes stale conntrack entries only after the rules have changed, or the same entry would be created again. */
@@ -131,6 +135,15 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
   return {
     put,
     putPod,
+    putFurther: (addresses) => {
+      for (const key of new Set([...further, ...addresses])) {
+        const isWanted = addresses.includes(key);
+        if (isWanted === further.includes(key) || !books.has(familyOf(key))) continue;
+        const type = isWanted ? 'element' : 'no-element';
+        rules.change(familyOf(key), [{ type, in: FURTHER_SET, key }]);
+      }
+      further = addresses;
+    },
     begin: () => {
       oldOwners = new Set(owners);
       oldPods = new Set(pods);

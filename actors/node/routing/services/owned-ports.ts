@@ -3,6 +3,7 @@
 import type { Logger } from '../../../../runtime/index.ts';
 import type { AddressSource } from '../../../objects/routing/own-addresses.ts';
 import {
+  addressesOfNode,
   isSshOfMachine,
   publicAddressesOf,
   SSH_PORT,
@@ -13,7 +14,7 @@ import { reservedAddresses } from '../../../objects/routing/reserved-addresses.t
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Route } from '../route-table.ts';
 import type { KernelServices } from './kernel-services.ts';
-import { servedAddresses } from './machine-frontends.ts';
+import { furtherAddresses, servedAddresses } from './machine-frontends.ts';
 import { watchLocalPods } from './local-pods.ts';
 import { frontendsOf, type Frontend } from './frontends.ts';
 import type { AddressPort } from '../../../objects/routing/port-table.ts';
@@ -59,16 +60,32 @@ function allowedExternalIPs(
 const addressesHere = ({ machine, view, nodeName }: PortOwnership): readonly string[] =>
   servedAddresses(machine.current(), view.get('Node', '', nodeName));
 
-/** A load balancer that has this machine's public address answers at all of its addresses. */
+export const furtherHere = ({ machine, view, nodeName }: PortOwnership): readonly string[] =>
+  furtherAddresses(machine.current(), view.get('Node', '', nodeName));
+
+/**
+ * A load balancer that has this machine's public address answers at all of its addresses. One that has only its internal
+ * address answers at the further addresses too.
+ */
 function balancersHere(
   options: PortOwnership,
   { outside: { balancers } }: Route,
 ): readonly string[] {
-  const own = publicAddressesOf(options.view.get('Node', '', options.nodeName));
-  return own.some((one) => balancers.includes(one))
-    ? [...new Set([...balancers, ...addressesHere(options)])]
-    : balancers;
+  const node = options.view.get('Node', '', options.nodeName);
+  const hasAny = (own: readonly string[]): boolean => own.some((one) => balancers.includes(one));
+  if (!hasAny(addressesOfNode(node))) return balancers;
+  const more = hasAny(publicAddressesOf(node)) ? addressesHere(options) : furtherHere(options);
+  return [...new Set([...balancers, ...more])];
 }
+
+/**
+ * The addresses at which a claimant must own a port to get it at `address`. Ports are owned at the addresses of Nodes,
+ * so a further address follows the internal one, unless the claimant has named it.
+ */
+const ownedAt = (options: PortOwnership, address: string, isNamed: boolean): readonly string[] =>
+  !isNamed && furtherHere(options).includes(address)
+    ? [address, options.machine.current().internal]
+    : [address];
 
 export function ownedFrontends(options: PortOwnership, route: Route): readonly Frontend[] {
   const { namespace, service, protocol } = route;
@@ -79,13 +96,14 @@ export function ownedFrontends(options: PortOwnership, route: Route): readonly F
     balancers: balancersHere(options, route),
   };
   const here = route.machineAddresses ?? [];
-  return frontendsOf(
-    { ...route, outside },
-    here,
-    (address, port) =>
-      isDenied(options, claimant, { address, protocol, port }) ||
-      isSshOfMachine(options.view, address, port) ||
-      (port === SSH_PORT && here.includes(address)),
+  const named = [...route.outside.addresses, ...route.outside.balancers];
+  return frontendsOf({ ...route, outside }, here, (wanted, port) =>
+    ownedAt(options, wanted, port === route.port && named.includes(wanted)).some(
+      (address) =>
+        isDenied(options, claimant, { address, protocol, port }) ||
+        isSshOfMachine(options.view, address, port) ||
+        (port === SSH_PORT && here.includes(address) && !furtherHere(options).includes(address)),
+    ),
   );
 }
 
@@ -99,7 +117,10 @@ export const watchHostPorts = (
     options.nodeName,
     () => addressesHere(options),
     kernel,
-    (frontend, pod) => isDenied(options, podClaimant(pod), frontend),
+    (frontend, pod) =>
+      ownedAt(options, frontend.address, frontend.isNamed === true).some((address) =>
+        isDenied(options, podClaimant(pod), { ...frontend, address }),
+      ),
     (pod, hostIP) =>
       log.warn('a host port has no effect', {
         pod,

@@ -238,6 +238,7 @@ describe('the routes of a peer', () => {
     const kernel: KernelServices = {
       put: (owner) => void owners.add(owner),
       putPod: () => undefined,
+      putFurther: () => undefined,
       begin: () => () => void synced.push(owners.size),
       isOwnAddress: () => Promise.resolve(true),
       settled: () => Promise.resolve(),
@@ -259,6 +260,7 @@ describe('the routes of a peer', () => {
           frontend?.endpoints.flatMap((one) => ('node' in one ? one.podUid : one.address)) ?? [];
       },
       putPod: () => undefined,
+      putFurther: () => undefined,
       begin: () => () => undefined,
       isOwnAddress: () => Promise.resolve(true),
       settled: () => Promise.resolve(),

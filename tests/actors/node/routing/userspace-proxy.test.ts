@@ -70,6 +70,7 @@ function scene(remoteZones: typeof nowhereElse) {
         events.push(`told ${front === undefined ? 'of pods' : `${front.address}:${front.port}`}`);
       },
       putPod: () => undefined,
+      putFurther: () => undefined,
       isOwnAddress: () => Promise.resolve(true),
       begin: () => () => undefined,
       settled: () => {

@@ -53,6 +53,25 @@ describe('the denials of a host firewall', () => {
     assert.deepEqual(input('-A INPUT -j ACCEPT', DENY), []);
   });
 
+  it("apply at floating addresses too if they name the machine's own", () => {
+    const rulesFor = (destination: string): readonly string[] => {
+      const chain = chainOf('-P INPUT ACCEPT', DENY.replace('-p', `${destination} -p`));
+      const [first] = firewallContent('ip', [chain], {
+        ...settings,
+        primaryAddresses: ['192.0.2.1'],
+      });
+      return first?.type === 'chain' ? first.rules.slice(1) : ['none'];
+    };
+    const copy =
+      'meta l4proto tcp ct original proto-dst 5432 ct original ip daddr @further-addresses drop';
+    assert.deepEqual(
+      ['-d 192.0.2.1/32', '-d 192.0.2.0/24', '-d 192.0.2.2/32', '! -d 192.0.2.100/32'].map(
+        rulesFor,
+      ),
+      [[copy], [copy], [], []],
+    );
+  });
+
   it('are found through jumps, and behind a chain that returns', () => {
     const jump = '-A INPUT -p tcp -m tcp --dport 5432 -j log';
     assert.deepEqual(input('-N log', '-A log -j LOG', '-A log -j DROP', jump), [DENIAL]);

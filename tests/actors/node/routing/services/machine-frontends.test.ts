@@ -3,14 +3,19 @@
 import assert from 'node:assert/strict';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 import { engineConfiguration } from '../../../../../actors/node/routing/pod-network/cni-configuration.ts';
+import { socketsOf } from '../../../../../actors/node/routing/proxy-sockets.ts';
 import { routesOf } from '../../../../../actors/node/routing/route-table.ts';
 import {
   onMachine,
+  publishingSource,
   servedAddresses,
 } from '../../../../../actors/node/routing/services/machine-frontends.ts';
 import { preferPublic } from '../../../../../actors/objects/global-dns/public-addresses.ts';
 import { DETECTED_KEY } from '../../../../../actors/objects/routing/machine-ports.ts';
 import { fixedAddress } from '../../../../../actors/objects/routing/own-addresses.ts';
+import { networkKey } from '../../../../../actors/objects/routing/zone-network.ts';
+import { createMemoryStore } from '../../../objects/memory-store.ts';
+import { someRoute } from '../some-route.ts';
 
 const nodeWith = (internal: string, ...outer: readonly string[]): Stored<'Node'> =>
   ({
@@ -44,6 +49,38 @@ describe('the node ports of a machine', () => {
       '198.51.100.2',
       '172.31.0.2',
     ]);
+  });
+
+  it('answer at floating addresses once the zone says so, but not at those of the pool', async () => {
+    const store = createMemoryStore();
+    const reachable = ['10.0.0.2', '10.0.0.100', '10.0.0.200'];
+    const source = publishingSource(
+      { ...fixedAddress(''), current: () => ({ ...own, reachable }) },
+      store,
+    );
+    const node = nodeWith('10.0.0.2');
+    const listening = (protocol: 'TCP' | 'UDP'): readonly string[] => {
+      const route = onMachine(
+        { ...someRoute(), protocol, nodePort: 30_080 },
+        source.current(),
+        node,
+        [],
+      );
+      return socketsOf(route, { frontAddress: '127.0.0.1', hasClusterAddresses: false }, false)
+        .filter(({ port }) => port === 30_080)
+        .map(({ host }) => host);
+    };
+    const everywhere = (): readonly (readonly string[])[] => [
+      servedAddresses(source.current(), node),
+      listening('TCP'),
+      listening('UDP'),
+    ];
+    for (const addresses of everywhere()) assert.deepEqual(addresses, ['10.0.0.2']);
+    const changed = new Promise<void>((resolve) => source.watch(resolve));
+    const value = JSON.stringify({ publishOn: 'all', pool: ['10.0.0.200'] });
+    store.apply({ compare: [], success: [{ type: 'put', key: networkKey, value }] });
+    await changed;
+    for (const addresses of everywhere()) assert.deepEqual(addresses, ['10.0.0.2', '10.0.0.100']);
   });
 
   it('of an IPv4 Service are proxied for IPv6 only if clients have no IPv4 address to use', () => {

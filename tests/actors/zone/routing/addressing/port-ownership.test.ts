@@ -30,6 +30,7 @@ import { createSeededRandom } from '../../../../../runtime/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 
 const [A, B] = ['192.0.2.1', '192.0.2.2'];
+const FLOATING = '192.0.2.100';
 const PEER_PORT = 6443;
 
 type Given = readonly [KindId, string, object];
@@ -146,6 +147,19 @@ async function createWorld(level = 3) {
       return routesOf(view.get('Service', 'default', name)!, [], outlook)
         .flatMap((route) => ownedFrontends(here, { ...route, machineAddresses: [A] }))
         .flatMap(({ address, port }) => (address === A ? port : []));
+    },
+    /** The same at a floating address of that machine. */
+    floating: (name: string) => {
+      const outlook = { node: 'a', isReachable: () => true, isDoubted: () => false };
+      const machine = { current: () => ({ ...fixedAddress(A).current(), reachable: [FLOATING] }) };
+      return routesOf(view.get('Service', 'default', name)!, [], outlook)
+        .flatMap((route) =>
+          ownedFrontends(
+            { nodeName: 'a', machine, view, ports },
+            { ...route, machineAddresses: [A, FLOATING] },
+          ),
+        )
+        .flatMap(({ address, port }) => (address === FLOATING ? port : []));
     },
     externalIPs: (name: string) => {
       const outlook = { node: 'a', isReachable: () => true, isDoubted: () => false };
@@ -302,4 +316,21 @@ describe('an external IP', () => {
       assert.deepEqual([world.externalIPs('thief'), world.told()], [['203.0.113.1'], ['thief']]);
     });
   }
+});
+
+describe('a port at a floating address', () => {
+  it("belongs to its owner at the machine's address, and is never that of SSH", async () => {
+    const world = await createWorld();
+    const nodePort = service('node', { type: 'NodePort', ports: [{ port: 1, nodePort: 30_080 }] });
+    await world.add(ingress, pod('first', 30_080), nodePort, balancer('web', 8080));
+    await world.add(balancer('http', 80), balancer('ssh', 22));
+    assert.deepEqual(['web', 'node', 'http', 'ssh'].map(world.floating), [[8080], [], [], []]);
+  });
+
+  it('stays with a Service that names the address', async () => {
+    const world = await createWorld();
+    const git = service('git', { externalIPs: [FLOATING], ports: [{ port: 22 }, { port: 8080 }] });
+    await world.add(balancer('web', 8080), git);
+    assert.deepEqual([world.floating('git'), world.floating('web')], [[22, 8080], []]);
+  });
 });
