@@ -10,6 +10,7 @@ import { datagramCheck } from './checks/datagram-check.ts';
 import { volumeReplicaCheck } from './checks/volume-replica-check.ts';
 import { cgroupCheck } from './checks/cgroup-check.ts';
 import { diskCheck, slowWriteCheck } from './checks/disk-check.ts';
+import { duplicateAddressCheck } from './checks/duplicate-address-check.ts';
 import { engineCheck, orphanedPodsCheck } from './checks/engine-check.ts';
 import { databaseCheck, exposedPorts, type ExposedPort } from './checks/exposure-check.ts';
 import { firewallCheck, forwardingCheck } from './checks/firewall-check.ts';
@@ -51,6 +52,7 @@ const machineChecks: readonly Check[] = [
   brokenVersionCheck,
   orphanedPodsCheck,
   addressCheck,
+  duplicateAddressCheck,
   podNetworkCheck,
   cgroupCheck,
   portCheck,

@@ -7,7 +7,7 @@ import type { Member, Mesh, PeerId } from '../../../mesh/index.ts';
 import { formatAddress, mapConcurrently } from '../../../runtime/index.ts';
 import type { ActorSystem, Clock } from '../../../runtime/index.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
-import type { KindId } from '../../kinds/kinds.ts';
+import type { KindId, Stored } from '../../kinds/kinds.ts';
 import { findCondition } from '../../kinds/meta/conditions.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 import { REACHED } from '../../kinds/skein/alert-receiver.ts';
@@ -115,6 +115,7 @@ export interface Examination {
   readonly localClaims?: readonly (LocalClaim & { readonly isMember: boolean })[];
   readonly published?: readonly PublishedPort[];
   readonly sandboxFailures?: readonly SandboxFailure[];
+  readonly nodes?: readonly Stored<'Node'>[];
   /** By node name, such as `containerd://1.7.24`. */
   readonly engineVersions?: ReadonlyMap<string, string | undefined>;
   /** Single-writer pods whose replacement waits until a person confirms that they have ended. */
@@ -240,6 +241,7 @@ export async function examine({
         isMember: register === undefined || names.has(one.node),
       })),
     published: publishedPorts(view),
+    nodes: view.list('Node'),
     sandboxFailures: sandboxFailures(view),
     engineVersions: new Map(
       view

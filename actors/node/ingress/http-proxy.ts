@@ -13,6 +13,11 @@ export interface HttpProxy {
    * the error's `refused` detail lists the ids (marks) of those parts, one per line.
    */
   readonly serve: (site: ProxySite) => Promise<Result<void>>;
+  /**
+   * `serve` also reloads a proxy whose program or libraries were replaced. This says why the last one could not, in
+   * which case the old program keeps serving.
+   */
+  readonly programProblem?: () => string | undefined;
   /** Without it, external backends get no requests. */
   readonly resolver?: HostResolver;
   /** The uid of the proxy's worker processes, if they have a user of their own. */

@@ -18,6 +18,7 @@ import {
 import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
 import type { IngressReadiness } from '../../objects/ingress/ingress-readiness.ts';
 import { withProbeResponse } from '../../objects/global-dns/public-addresses.ts';
+import type { AddressSource } from '../../objects/routing/own-addresses.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
 import {
   topologyZoneOf,
@@ -31,7 +32,12 @@ import type { HttpProxy } from './http-proxy.ts';
 import { watchChanges, type IngressDependencies, type PendingChanges } from './ingress-changes.ts';
 import { serversOf, type ServerReachability } from './proxy-servers.ts';
 import { portMark, portOfMark, siteOf, type ProxyServer } from './proxy-site.ts';
-import { currentStatus, statusAfterError, statusWithOldConfiguration } from './proxy-status.ts';
+import {
+  currentStatus,
+  statusAfterError,
+  statusWithOldConfiguration,
+  statusWithOldProgram,
+} from './proxy-status.ts';
 
 /** Changes within this time are handled together. */
 const SETTLE_MS = 50;
@@ -40,8 +46,8 @@ const RETRY_MS = 10_000;
 /** A running proxy that rejects an update keeps its old configuration. The update gets this many quick retries. */
 const QUICK_RETRIES_LIMIT = 5;
 const QUICK_RETRY_MS = 1_000;
-/** This machine's addresses may change without notification, so they are polled. */
-const ADDRESS_POLL_INTERVAL_MS = 60_000;
+/** This machine's addresses and the proxy's program may change without notification, so they are polled. */
+const POLL_INTERVAL_MS = 60_000;
 /** How long a shutdown waits for the requests in progress. */
 const DRAIN_TIMEOUT_MS = 10_000;
 const RESOLVE_INTERVAL_MS = 30_000;
@@ -49,6 +55,8 @@ const RESOLVE_INTERVAL_MS = 30_000;
 export interface IngressOptions
   extends IngressDependencies, Pick<ServerReachability, 'listenerOf'> {
   readonly proxy: HttpProxy;
+  /** The proxy must listen at a floating address as soon as the machine gets it. */
+  readonly machine?: Pick<AddressSource, 'watch'>;
   /** `readiness` is undefined if there is nothing to serve. */
   readonly report: (readiness: IngressReadiness | undefined) => void;
 }
@@ -137,6 +145,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       stops: [
         ...watchChanges(options, pending, noted, () => state),
         paced.reset,
+        options.machine?.watch(noted) ?? (() => undefined),
         options.proxy.onEnd(() => ctx.self.tell({ type: 'ended' })),
       ],
       routes: undefined,
@@ -215,7 +224,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
  */
 function handleProxyExit(state: IngressState, ctx: Ctx): void {
   const nowMs = ctx.clock.monotonicMs();
-  const isAgain = nowMs - state.endedAtMs < ADDRESS_POLL_INTERVAL_MS;
+  const isAgain = nowMs - state.endedAtMs < POLL_INTERVAL_MS;
   state.endedAtMs = nowMs;
   state.isAnswering = false;
   if (isAgain) return ctx.after('restart', RETRY_MS, { type: 'reconcile' });
@@ -304,11 +313,16 @@ function stopProxy(state: IngressState, ctx: Ctx): void {
   );
 }
 
+const OLD_PROGRAM = 'the proxy cannot change to its new program; it keeps running the old one';
+
 function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): void {
+  const problem = state.proxy.programProblem?.();
   if (outcome.ok) {
     state.failures = 0;
-    reportStatus(state, state.mayRun ? currentStatus(state) : undefined);
-    if (state.mayRun) ctx.after('reconcile', ADDRESS_POLL_INTERVAL_MS, { type: 'reconcile' });
+    const isNews = reportStatus(state, state.mayRun ? currentStatus(state) : undefined);
+    if (isNews && problem !== undefined) ctx.log.warn(OLD_PROGRAM, { why: problem });
+    const delayMs = problem === undefined ? POLL_INTERVAL_MS : RETRY_MS;
+    if (state.mayRun) ctx.after('reconcile', delayMs, { type: 'reconcile' });
     return;
   }
   const { error } = outcome;
@@ -330,6 +344,12 @@ function handleServed(state: IngressState, outcome: Result<void>, ctx: Ctx): voi
     return;
   }
   state.failures += 1;
+  if (error.code === 'invalid' && problem !== undefined) {
+    const why = `${problem}; changes that need a reload wait`;
+    if (reportStatus(state, statusWithOldProgram(why))) ctx.log.warn(OLD_PROGRAM, { why });
+    ctx.after('reconcile', RETRY_MS, { type: 'reconcile' });
+    return;
+  }
   if (error.code === 'unavailable' && state.isAnswering && state.failures < QUICK_RETRIES_LIMIT) {
     ctx.after('reconcile', QUICK_RETRY_MS, { type: 'reconcile' });
     return;

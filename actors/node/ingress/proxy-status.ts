@@ -5,12 +5,14 @@ import { readinessWithout } from '../../objects/ingress/ingress-readiness.ts';
 import type { IngressReadiness } from '../../objects/ingress/ingress-readiness.ts';
 import { formatRejections, type Rejection } from '../../objects/ingress/rejections.ts';
 import type { ObjectView } from '../../objects/objects.ts';
+import type { HttpProxy } from './http-proxy.ts';
 
 interface ServingState {
   readonly taken: ReadonlyMap<number, string>;
   readonly rejections: readonly Rejection[];
   readonly view: ObjectView;
   readonly nodeName: string;
+  readonly proxy: Pick<HttpProxy, 'programProblem'>;
 }
 
 const ANSWERS: IngressReadiness = {
@@ -19,13 +21,22 @@ const ANSWERS: IngressReadiness = {
   message: 'this machine serves Ingresses',
 };
 
+export const statusWithOldProgram = (problem: string): IngressReadiness => ({
+  isReady: true,
+  reason: 'ProxyOutdated',
+  message: `the proxy keeps running its old program: ${problem}`,
+});
+
 export function currentStatus({
   taken,
   rejections,
   view,
   nodeName,
+  proxy,
 }: ServingState): IngressReadiness {
-  const readiness = taken.size === 0 ? ANSWERS : readinessWithout(taken);
+  const problem = proxy.programProblem?.();
+  const whole = problem === undefined ? ANSWERS : statusWithOldProgram(problem);
+  const readiness = taken.size === 0 ? whole : readinessWithout(taken);
   if (rejections.length === 0) return readiness;
   const message = `${readiness.message}; ${formatRejections(rejections, view, nodeName)}`;
   return { ...readiness, message };

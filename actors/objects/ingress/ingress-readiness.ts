@@ -22,6 +22,8 @@ export interface IngressReadiness {
      * rejected.
      */
     | 'AnswersInPart'
+    /** The proxy serves, but cannot change to the program that has replaced its own. */
+    | 'ProxyOutdated'
     | 'ProxyMissing'
     | 'PortTaken'
     | 'PortForbidden'
@@ -68,6 +70,14 @@ export const closedNodes = (nodes: readonly Stored<'Node'>[]): readonly ClosedNo
     if (condition?.status !== 'False') return [];
     const { reason = '', message = '' } = condition;
     return [{ node: metadata.name, reason, message }];
+  });
+
+export const outdatedProxies = (
+  nodes: readonly Stored<'Node'>[],
+): readonly Pick<ClosedNode, 'node' | 'message'>[] =>
+  nodes.flatMap(({ metadata, status }) => {
+    const { reason, message = '' } = findCondition(status?.conditions, INGRESS_CONDITION) ?? {};
+    return reason === 'ProxyOutdated' ? [{ node: metadata.name, message }] : [];
   });
 
 /** The status of a machine that serves all ports except these, with the reason for each. */

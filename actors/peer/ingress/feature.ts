@@ -68,7 +68,7 @@ export const ingressFeature: Feature = {
 function spawnIngress(
   nodeName: string,
   { system, mesh, objects, store, federation }: OpenedParts,
-  { proxy, listeners, hasClusterAddresses, podNetwork, nftables, status }: RunningNode,
+  { proxy, addresses, listeners, hasClusterAddresses, podNetwork, nftables, status }: RunningNode,
 ): ActorRef<IngressMessage> | undefined {
   if (proxy === undefined) return undefined;
   const identifyProxy = (): void => {
@@ -103,6 +103,7 @@ function spawnIngress(
     store,
     mesh,
     proxy,
+    machine: addresses.machine,
     listenerOf,
     report,
     remoteZones: createRemoteZones(store, federation),

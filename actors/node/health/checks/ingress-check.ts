@@ -2,6 +2,7 @@
 
 import type { CheckResult } from '../../../objects/health/finding.ts';
 import { NAMESPACE_ENTRIES_LIMIT, TOTAL_ENTRIES_LIMIT } from '../../../objects/ingress/budget.ts';
+import { outdatedProxies } from '../../../objects/ingress/ingress-readiness.ts';
 import type { ProxyReport } from '../../../objects/ingress/proxy-report.ts';
 import { RESERVED_HOSTS } from '../../../objects/ingress/reservations.ts';
 import type { Check } from '../examination.ts';
@@ -12,13 +13,21 @@ const REMEDIES: Readonly<Record<string, string>> = {
   PortForbidden: 'start the peer as root',
 };
 
-export const ingressCheck: Check = ({ closedNodes = [], unasked = [], proxy }) => [
+export const ingressCheck: Check = ({ closedNodes = [], nodes = [], unasked = [], proxy }) => [
   ...closedNodes.map(({ node, reason, message, port }) => ({
     check: 'ingress',
     severity: 'fault' as const,
     peers: [node],
     sentence: `${node} does not serve ${port === undefined ? 'Ingresses' : `port ${port}, which a Gateway needs`}: ${message}`,
     remedy: REMEDIES[reason] ?? 'see its peer log',
+  })),
+  ...outdatedProxies(nodes).map(({ node, message }) => ({
+    check: 'ingress',
+    severity: 'fault' as const,
+    peers: [node],
+    about: 'program',
+    sentence: `${node}: ${message}`,
+    remedy: 'install the package haproxy there again; the proxy then reloads by itself',
   })),
   ...unasked.map((sentence) => ({
     check: 'ingress',

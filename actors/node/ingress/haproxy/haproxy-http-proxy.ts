@@ -32,6 +32,7 @@ import {
   workerUid,
 } from './haproxy-program.ts';
 import { command, masterAt, watchEnd, type ProxyMaster } from './proxy-console.ts';
+import { createProgramWatch, programOf, type ProgramState } from './replaced-program.ts';
 import { createTrafficMeter } from './traffic-meter.ts';
 
 const MASTER_SOCKET = 'master.sock';
@@ -44,6 +45,8 @@ const PROBE = 'probe.cfg';
 /** How long HAProxy may take to load its configuration, and how often it is polled. */
 const RELOAD_TIMEOUT_MS = 15_000;
 const POLL_INTERVAL_MS = 20;
+
+const CURRENT: ProgramState = { type: 'current' };
 
 export interface HaproxyOptions extends Pick<ProxyEnvironment, 'directory' | 'ports'> {
   /** The addresses to listen on, as they are now. */
@@ -64,6 +67,8 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   const { directory, clock } = options;
   const at = (name: string): string => join(directory, name);
   const meter = createTrafficMeter(at(ADMIN_SOCKET));
+  const programs = createProgramWatch(directory, clock);
+  let installed: ProgramState = CURRENT;
   let known: Running | undefined;
   let written: ReadonlyMap<string, string> = new Map();
   /** The pid of the master process when it last answered. */
@@ -184,7 +189,10 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
 
   let isFirstServe = true;
   const serve = async (site: ProxySite): Promise<Result<void>> => {
-    const program = findProgram();
+    const master = await findMaster();
+    const isRunning = master !== undefined;
+    const program = (master && (await programOf(master))) ?? findProgram();
+    installed = master && program ? await programs.examine(master, program) : CURRENT;
     if (program === undefined) {
       return failed(
         new SkeinError(
@@ -196,13 +204,15 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     await prepare();
     const addresses = options.addresses();
     const settings = { directory, addresses, ports: options.ports, user: ownUser() };
-    const isRunning = (await findMaster()) !== undefined;
     if (!isRunning) await stopOrphan(directory);
     // The proxy of a previous run may have lost listeners.
     if (isRunning && isFirstServe && !(await isListening())) known = undefined;
     isFirstServe = false;
     const isSame = isRunning && JSON.stringify(known?.place) === JSON.stringify(settings);
-    const update = updateOf(isSame ? known?.site : undefined, site);
+    const update = updateOf(
+      isSame && installed.type !== 'replaced' ? known?.site : undefined,
+      site,
+    );
     if (update.commands?.length === 0) return ok(undefined);
     // If this peer stops before the update is done, its next run does a full reload.
     await rm(at(RUNNING), { force: true });
@@ -220,11 +230,14 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     if (done?.ok !== true) {
       // Commands may have been partly applied. After any other failure the proxy still runs its old configuration.
       if (done !== undefined) known = undefined;
+      if (installed.type === 'broken') return failed(new SkeinError('invalid', installed.why));
       const checked = await checkNext(program, next, isRunning);
       if (!checked.ok) return checked;
       known = undefined;
       const loaded = await load(program, isRunning);
       if (!loaded.ok) return loaded;
+      if (installed.type === 'replaced') programs.reloadedFor(installed.files);
+      installed = CURRENT;
       await removeOld(files);
     }
     known = { place: settings, site: next };
@@ -245,6 +258,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   return {
     workerUid,
     traffic: meter.read,
+    programProblem: () => ('why' in installed ? installed.why : undefined),
     serve: (site) =>
       inTurn(async () => {
         const served = await serve(site);
@@ -265,6 +279,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
         ignoreEnd();
         meter.follow([]);
         const master = await findMaster();
+        installed = CURRENT;
         known = undefined;
         lastPid = undefined;
         if (master !== undefined) process.kill(master.pid, 'SIGUSR1');

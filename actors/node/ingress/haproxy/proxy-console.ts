@@ -82,6 +82,8 @@ export interface ProxyMaster {
   readonly reloads: number;
   /** Consecutive failed reloads, after which the previous configuration stays in effect. */
   readonly failures: number;
+  /** The pid of the worker that accepts connections. */
+  readonly worker: number | undefined;
 }
 
 export async function masterAt(path: string): Promise<ProxyMaster | undefined> {
@@ -89,5 +91,11 @@ export async function masterAt(path: string): Promise<ProxyMaster | undefined> {
   const found = /^(\d+)\s+master\s+(\d+)(?:\s+\[failed: (\d+)\])?/m.exec(response ?? '');
   if (found === null) return undefined;
   const [, pid, reloads, failures = '0'] = found;
-  return { pid: Number(pid), reloads: Number(reloads), failures: Number(failures) };
+  const worker = /^# workers\n(\d+)/m.exec(response ?? '')?.[1];
+  return {
+    pid: Number(pid),
+    reloads: Number(reloads),
+    failures: Number(failures),
+    worker: worker === undefined ? undefined : Number(worker),
+  };
 }

@@ -37,6 +37,7 @@ function startScene() {
     message: '',
     drains: [] as number[],
     rejects: false,
+    problem: undefined as string | undefined,
     changed: (): void => undefined,
   };
   const proxy: HttpProxy = {
@@ -45,6 +46,7 @@ function startScene() {
       if (!scene.rejects || first!.lines.length > 0) return scene.next;
       return failed(new SkeinError('invalid', 'no', { refused: `gone\n${first!.name}` }));
     },
+    programProblem: () => scene.problem,
     onEnd: (ended) => {
       scene.end = ended;
       return () => undefined;
@@ -98,6 +100,24 @@ describe('a proxy that has exited', () => {
     scene.end();
     assert.equal(await startsWithin(1_000), 0);
     assert.equal(await startsWithin(10_000), 1);
+  });
+});
+
+describe('a proxy whose new program is broken', () => {
+  it('keeps its machine in use, says why, and is tried again until the program works', async () => {
+    const { scene, startsWithin } = startScene();
+    scene.problem = 'haproxy does not run';
+    for (const outcome of [failed(new SkeinError('invalid', 'no')), ok(undefined)]) {
+      scene.next = outcome;
+      await startsWithin(10_500);
+      assert.match(scene.message, /old program: haproxy does not run/);
+    }
+    scene.problem = undefined;
+    await startsWithin(10_500);
+    assert.deepEqual(
+      [scene.told, scene.message],
+      [[true, true, true], 'this machine serves Ingresses'],
+    );
   });
 });
 

@@ -51,6 +51,7 @@ export interface IngressScene {
   readonly metrics: () => Promise<readonly MetricFamily[]>;
   /** Calls when the proxy has ended by itself. Returns a function that stops it. */
   readonly onEnd: (ended: () => void) => () => void;
+  readonly programProblem: () => string | undefined;
   /** The proxy as a peer has it that starts now. */
   readonly nextPeer: () => void;
   readonly close: () => Promise<void>;
@@ -175,6 +176,7 @@ export async function createIngressScene(
     ask: (url, options = {}) => askAt(url, url.startsWith('https') ? httpsPort : httpPort, options),
     metrics: async () => trafficSeries(await proxy.traffic!()),
     onEnd: (ended) => proxy.onEnd(ended),
+    programProblem: () => proxy.programProblem!(),
     nextPeer: () => (proxy = proxyOfPeer()),
     close: async () => {
       await proxy.end();
