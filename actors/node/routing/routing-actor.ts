@@ -12,7 +12,6 @@ import type { AddressSource } from '../../objects/routing/own-addresses.ts';
 import { serviceOfSlice } from '../../objects/routing/service-slices.ts';
 import type { Balancer } from './balancer.ts';
 import type { RemoteZones } from './federation/remote-zones.ts';
-import { aliasRoutes, spreadRoutes } from './federation/spread-routes.ts';
 import type { Forwarder } from './forwarder.ts';
 import { listenerStatusesOf, type ListenerRegistry, type OpenSocket } from './listener-status.ts';
 import type { ProxyListener, ListeningSocket } from './proxy-listener.ts';
@@ -21,7 +20,7 @@ import { proxyHostsOf, restName, routeAt, socketsOf } from './proxy-sockets.ts';
 import type { ListenAddresses, ProxySocket } from './proxy-sockets.ts';
 import { createEndpointHealthTracker, nodeHealthOf, topologyZoneOf } from './endpoint-health.ts';
 import type { EndpointHealthTracker } from './endpoint-health.ts';
-import { createRouteTable, routesOf, type Route, type RouteTable } from './route-table.ts';
+import { createRouteTable, type Route, type RouteTable } from './route-table.ts';
 import {
   allServices,
   watchChanges,
@@ -31,8 +30,7 @@ import {
 import { directness, type PodPaths } from './pod-network/pod-paths.ts';
 
 import { answerHealth } from './services/health-check-node-port.ts';
-import { proxiedService } from './services/proxied-services.ts';
-import { virtualIpRoutes } from './services/virtual-ip-routes.ts';
+import { routesNow } from './service-routes.ts';
 import {
   contestedPorts,
   furtherHere,
@@ -293,22 +291,6 @@ function reassignPorts(state: RoutingState): void {
     if (ports.has(port) || ports.has(nodePort)) syncKernelRoute(state, key);
   }
   state.refreshPods?.();
-}
-
-function routesNow(
-  { view, endpointHealth, remoteZones, dnsAddress, kernel }: RoutingState,
-  key: string,
-): readonly Route[] {
-  const [namespace, name] = key.split('/') as [string, string];
-  const proxied = proxiedService(view, namespace, name);
-  if (proxied === undefined) return [];
-  if (dnsAddress !== undefined && proxied.service.spec?.clusterIP === dnsAddress) return [];
-  const { service, slices } = proxied;
-  const virtual = kernel ? virtualIpRoutes(view, remoteZones, proxied, endpointHealth) : [];
-  if (!remoteZones.isSpread(namespace))
-    return [...routesOf(service, slices, endpointHealth), ...virtual];
-  const aliases = aliasRoutes(service, remoteZones.aliases(service));
-  return [...spreadRoutes(view, remoteZones, proxied, endpointHealth), ...aliases, ...virtual];
 }
 
 function close({ slots, queued, refused, kernel }: RoutingState, name: string): void {

@@ -46,7 +46,8 @@ export function publishingSource(
   let cached: { own: OwnAddresses; stored: unknown; result: OwnAddresses } | undefined;
   return {
     current: () => {
-      const [own, stored] = [machine.current(), networkRecord.read(store.view)];
+      const own = machine.current();
+      const stored = networkRecord.read(store.view);
       if (cached?.own === own && cached.stored === stored) return cached.result;
       const network = networkOf(store.view);
       const reachable = network.publishOn === 'all' ? publishableAddresses(own, network) : [];
