@@ -108,7 +108,7 @@ describe('a HAProxy whose files a package update replaces', () => {
     directory = mkdtempSync(join(tmpdir(), 'haproxy-files-'));
     // The program finds this copy of a library first: its own name for the library becomes a relative path.
     const [, library] = /=> (\S+\/libcrypt\.so\.1)/.exec(
-      execFileSync('ldd', [PROGRAM], { encoding: 'utf8' }),
+      execFileSync('/usr/bin/ldd', [PROGRAM], { encoding: 'utf8' }),
     )!;
     copyFileSync(library!, join(directory, 'c.so'));
     install('haproxy', withOwnLibrary());
