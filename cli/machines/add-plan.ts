@@ -6,7 +6,6 @@ import { refused } from '../shell/failure.ts';
 import type { Arguments } from '../shell/flags.ts';
 import { DEFAULT_API_PORT, DEFAULT_MESH_PORT } from './host/host-flags.ts';
 import type { Inspected } from './inspection.ts';
-import type { PeerPorts } from './port-check.ts';
 import { parseUnitFlags } from './service/service-flags.ts';
 import { quote } from './ssh.ts';
 
@@ -44,6 +43,12 @@ export const addressesOf = ({ remote, addresses }: Inspected): readonly string[]
   [...new Set([remote.reachedAt ?? '', remote.localAddress, ...addresses])]
     .filter((address) => isIP(address) !== 0 && !LOCAL.test(address))
     .slice(0, CANDIDATES_LIMIT);
+
+export interface PeerPorts {
+  readonly mesh: number;
+  readonly api: number;
+  readonly servesIngress: boolean;
+}
 
 /** The ports that the machine's peer has, or will have with the passed flags. */
 export function peerPortsOf({ unit, hasService }: Inspected, passed: Arguments): PeerPorts {

@@ -126,6 +126,13 @@ async function planAddition(terminal: Terminal, options: AdditionOptions): Promi
   const members = machines.filter(({ peer }) =>
     peers.some(({ spec }) => spec.peerId === peer?.peer),
   );
+  const stranger = machines.find(
+    (machine) => machine.peer !== undefined && !members.includes(machine),
+  );
+  if (reconfigures && stranger !== undefined)
+    throw refused(
+      `${stranger.remote.destination} runs a peer of another zone or cluster. If that is your zone ${stranger.peer?.zone}, name it with --zone.`,
+    );
   // A peer that does not respond may have a cluster, beside which no second one is created.
   const newcomers = machines
     .filter((machine) => !members.includes(machine))

@@ -2,7 +2,7 @@
 
 import { mapConcurrently } from '../../runtime/index.ts';
 import type { HostPort } from '../../mesh/index.ts';
-import { addressesOf, nameOf } from './add-plan.ts';
+import { addressesOf, nameOf, type PeerPorts } from './add-plan.ts';
 import type { Inspected } from './inspection.ts';
 import { CONCURRENCY } from './machine-list.ts';
 import { THIS_COMPUTER, type ClosedPort } from './port-findings.ts';
@@ -18,12 +18,6 @@ import type { Connections } from './ssh.ts';
 const INGRESS_PORTS = [80, 443];
 /** Each machine tries this many of the others, so that the work grows only linearly. */
 const TARGETS_LIMIT = 4;
-
-export interface PeerPorts {
-  readonly mesh: number;
-  readonly api: number;
-  readonly servesIngress: boolean;
-}
 
 export interface PortCheck {
   readonly machines: readonly Inspected[];

@@ -33,7 +33,7 @@ interface Segment {
 
 /** `x64` or `arm64`; undefined for any other file. */
 export function architectureOf(file: Buffer): string | undefined {
-  const isElf = file.length > E_PHOFF && file.toString('latin1', 0, 4) === '\x7fELF';
+  const isElf = file.length >= E_MACHINE + 2 && file.toString('latin1', 0, 4) === '\x7fELF';
   return isElf ? ARCHITECTURES.get(file.readUInt16LE(E_MACHINE)) : undefined;
 }
 

@@ -1,7 +1,11 @@
 // Which backup gives a claim its data.
 
 import assert from 'node:assert/strict';
-import { chooseCopies, verifiableUntilMs, type CopySearch } from '../../../cli/backups/backup-choice.ts';
+import {
+  chooseCopies,
+  verifiableUntilMs,
+  type CopySearch,
+} from '../../../cli/backups/backup-choice.ts';
 import type { ListedBackup } from '../../../cli/backups/backup-folder.ts';
 
 const HOUR_MS = 3_600_000;

@@ -37,6 +37,7 @@ export function createSimulatedSsh(
 ): SimulatedSsh {
   const purged = new Set<Machine>();
   const founderMarks = new Map<Machine, string>();
+  const flags = new Map<Machine, string>();
   const named = (name: string | undefined): Machine | undefined =>
     world.machines.find(({ member }) => member.name === name);
   /** The machine whose address is in the script. */
@@ -54,6 +55,7 @@ export function createSimulatedSsh(
     if (purged.has(machine) || !hasService(machine.member)) return facts.join('\n');
     const status = await runSkein(machine, 'status -o json').catch(() => '');
     if (founderMarks.has(machine)) facts.push(`founding=${founderMarks.get(machine)}`);
+    facts.push(`ExecStart=skein up ${flags.get(machine) ?? ''}`);
     return [...facts, 'service=yes', `status=${status.replaceAll('\n', '')}`].join('\n');
   }
 
@@ -91,7 +93,11 @@ export function createSimulatedSsh(
       }
       // These send the executable, delete that copy, and install packages.
       if (script.startsWith('rm -f ') || script.includes(' install --prepare')) return '';
-      if (script === 'skein uninstall --purge --yes') purge(machine);
+      const [, label] = /^\S+ install (--label=\S+)$/.exec(script) ?? [];
+      if (label !== undefined) {
+        flags.set(machine, label);
+        await machines.of(machine.member).supervisor.restart();
+      } else if (script === 'skein uninstall --purge --yes') purge(machine);
       else if (/^\S+ install\b/.test(script))
         await install(machine, { sponsor: addressedIn(script), token: String(input) });
       else world.spawn(Promise.reject(new Error(`not simulated: ${script}`)));

@@ -28,7 +28,13 @@ export interface SupervisedMachine {
   readonly startPeer: () => void;
 }
 
-export type Supervisor = Pick<MachineMaintenance, 'executable' | 'lastUpgrade' | 'install'>;
+export interface Supervisor extends Pick<
+  MachineMaintenance,
+  'executable' | 'lastUpgrade' | 'install'
+> {
+  /** As `skein install` with new flags does. */
+  readonly restart: () => Promise<void>;
+}
 
 export function createSupervisor(machine: SupervisedMachine): Supervisor {
   let installed = { digest: digestOf(executableOf('release')), installedAtMs: 0 };
@@ -57,6 +63,12 @@ export function createSupervisor(machine: SupervisedMachine): Supervisor {
   return {
     executable: async () => installed,
     lastUpgrade: async () => last,
+    restart: async () => {
+      await machine.stopPeer();
+      await pause(START_MS);
+      machine.startPeer();
+      await pause(TRIAL_MS);
+    },
     install: async (id, { blob }) => {
       const { bytes } = unwrap(await machine.blobs.open(blob, 0));
       const executable = gunzipSync(await buffer(bytes));

@@ -136,6 +136,7 @@ export function generateProjectSequence(seed: number): Sequence {
         : among([], [], ['wait 1'], ['wait 15'])),
     );
   }
+  texts.push(...variant([], [], ['reconfigure a'], ['reconfigure a', 'reconfigure b', 'look']));
   const setup = {
     isProject: true,
     apps,

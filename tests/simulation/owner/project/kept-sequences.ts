@@ -10,6 +10,8 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
     '25 project single agent: add aws 1; wait 20; drain web; uncordon; remove web',
   'a reboot goes on without its laptop':
     '23 project: add aws 2; wait 20; reboot all kill=1; wait 120; reboot db kill=1; again',
+  'members get new flags in turn, also after one was off':
+    '5 project: add aws 2; wait 20; off last 30; reconfigure a; wait end+15; again; reconfigure b',
   'a refused reboot does not happen later':
     '48 project: add aws 2; wait 20; refuse-reboots last 100; reboot last; wait end+15',
   'Ctrl-C ends a maintenance whose record is changing':

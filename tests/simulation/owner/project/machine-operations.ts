@@ -44,6 +44,22 @@ const add: PlanOperation = (owner, [zone = '', count]) => {
   };
 };
 
+/** `reconfigure VALUE`: gives all machines of the database's zone a label. */
+const reconfigure: PlanOperation = (owner, [value]) => {
+  const zone = databaseZone(owner);
+  const chosen = installedMachines(owner, zone);
+  if (chosen.length === 0) return undefined;
+  return {
+    line: `machines add ${namesOf(chosen).join(' ')} --zone ${zone} --archive ${archiveOf(FIRST_RELEASE)} --reconfigure -- --label rack=${value}`,
+    isPlanned: true,
+    isPossible: () => chosen.every(({ state }) => state() === 'installed'),
+    brokenPromise: async () => {
+      const missing = chosen.filter(({ runsPeer }) => !runsPeer());
+      return missing.length > 0 ? `no peer runs on ${namesOf(missing).join()}` : undefined;
+    },
+  };
+};
+
 const remove: PlanOperation = (owner, [word]) => {
   const machine = chooseMachine(owner, word);
   if (machine === undefined || owner.project.isInTrash) return undefined;
@@ -175,6 +191,7 @@ const retire: PlanOperation = (owner, [zone = '']) => {
 
 export const MACHINE_OPERATIONS: Readonly<Record<string, PlanOperation>> = {
   add,
+  reconfigure,
   remove,
   drain,
   uncordon,
