@@ -42,10 +42,10 @@ describe('machines with a public and a private interface', function () {
   it('keep their addresses beside a floating one that is listed first, and serve at it', async () => {
     const [m1, m2] = [site().machine('m1'), site().machine('m2')];
     // The kernel lists an address of a narrower scope first.
-    await m2.runInNetwork('ip address add 192.0.2.100/32 dev eth0 scope link');
-    await untilServed(onLaptop, '192.0.2.100');
+    await m2.runInNetwork('ip address add 10.0.0.100/32 dev eth1 scope link');
+    await untilServed(m1.runInNetwork, '10.0.0.100');
     await untilAddresses(m1, ['10.0.0.11 192.0.2.11', '10.0.0.12 192.0.2.12']);
-    await m2.runInNetwork('ip address del 192.0.2.100/32 dev eth0');
+    await m2.runInNetwork('ip address del 10.0.0.100/32 dev eth1');
   });
 
   it('follow a new address without a restart', async () => {
