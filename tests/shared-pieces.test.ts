@@ -67,6 +67,7 @@ describe('the source', () => {
       'actors/node/storage/drbd/drbd-devices.ts',
 
       'cli/client/https-transport.ts',
+      'cli/compose/deploy/image-resolution.ts',
       'cli/compose/read/files.ts',
       'cli/dashboard/application/save-yaml.ts',
       'cli/client/streams/pod-command.ts',

@@ -51,6 +51,7 @@ const LIMITED: Readonly<Record<string, string>> = {
   'actors/node/storage/drbd/drbd-devices.ts': "the node's replicated volumes",
   'actors/node/storage/drbd/replica-files.ts': "the node's replicated volumes",
   'actors/node/storage/iscsi/iscsi-sessions.ts': "the node's iSCSI sessions",
+  'actors/node/storage/kernel-modules.ts': 'the installed kernels',
   'actors/node/containers/volumes/blocks/change-applier.ts': OWN_PROCESS,
   'actors/node/containers/volumes/blocks/extended-attributes.ts': OWN_PROCESS,
   'actors/node/containers/volumes/blocks/scan-pass.ts': OWN_PROCESS,

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { eventually } from '../until.ts';
 import { followFirstTutorial, MACHINES } from './first-tutorial.ts';
-import { addressOf, overlayInterface } from './network-layouts.ts';
+import { addressOf, LAPTOP, overlayInterface } from './network-layouts.ts';
 import { allowInSecurityGroup, applyProfile, KEY_FILE, PROFILES } from './provider-profiles.ts';
 import type { CommandResult } from './shell.ts';
 import { useSite } from './site-fixture.ts';
@@ -153,7 +153,12 @@ for (const [provider, profile] of Object.entries(PROFILES)) {
     });
 
     if (floating !== undefined)
-      it('answer at the floating address', async () => {
+      it('answer at the floating address, which no pod takes as its source', async () => {
+        await run(`skein create deployment client --image busybox:uclibc --replicas 3 -- sleep 1000
+          skein rollout status deployment/client`);
+        const pods = await run('skein get pods -o name');
+        for (const pod of pods.trim().split('\n'))
+          await run(`skein exec ${pod} -- timeout 20 wget -q -O /dev/null ${LAPTOP}/Release`);
         await run(
           `sed -i 's/^    image: nginx/&\\n    ports: ["8080:80"]/' compose.yaml; skein deploy`,
         );

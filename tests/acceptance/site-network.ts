@@ -53,6 +53,7 @@ table ip provider {
     ip saddr ${LAPTOP} ip daddr @closed meta l4proto { tcp, udp } th dport { ${[...OPEN_PORTS, ...servicePorts].join()} } accept
     ip daddr @closed drop
     oifname translated ct status ! dnat drop
+    ip saddr 192.168.0.0/16 oifname overlay drop
     ip daddr { 10.10.0.0/16, 192.168.0.0/16 } ct status ! dnat drop
   }
 }

@@ -17,11 +17,12 @@ export const POD_EFFECTS: EffectTable = {
   'core.v1.PodSpec': {
     'node/containers':
       'activeDeadlineSeconds containers dnsConfig dnsPolicy enableServiceLinks ephemeralContainers hostAliases ' +
-      'hostIPC hostNetwork hostPID hostUsers hostname imagePullSecrets initContainers nodeName os priority ' +
+      'hostIPC hostNetwork hostPID hostUsers hostname initContainers nodeName os priority ' +
       'readinessGates resources restartPolicy securityContext serviceAccountName setHostnameAsFQDN ' +
       'shareProcessNamespace subdomain terminationGracePeriodSeconds volumes',
     objects:
-      'automountServiceAccountToken overhead preemptionPolicy priorityClassName runtimeClassName serviceAccount',
+      'automountServiceAccountToken imagePullSecrets overhead preemptionPolicy priorityClassName runtimeClassName ' +
+      'serviceAccount',
     'zone/scheduling':
       'affinity nodeSelector schedulerName schedulingGates tolerations topologySpreadConstraints',
     kinds: 'hostnameOverride resourceClaims',

@@ -130,7 +130,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
     const markSynced = kernel?.begin() ?? (() => undefined);
     const zone = (): string | undefined => topologyZoneOf(view, nodeName);
     const stopPorts = options.ports?.watch(() => ctx.self.tell({ type: 'ports' }));
-    kernel?.putFurther(furtherHere(options));
+    kernel?.putFurther(furtherHere(options), options.machine.current().linkSources);
     const pods = kernel && watchHostPorts(options, kernel, ctx.log);
     const state: RoutingState = {
       ...options,
@@ -192,7 +192,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
         reassignPorts(state);
         break;
       case 'moved':
-        state.kernel?.putFurther(furtherHere(state));
+        state.kernel?.putFurther(furtherHere(state), state.machine.current().linkSources);
         for (const service of allServices(state.view)) state.changes.services.add(service);
         refresh(state, ctx);
         state.refreshPods?.();

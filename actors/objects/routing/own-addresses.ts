@@ -9,6 +9,8 @@ export interface OwnAddresses {
   readonly reachable?: readonly string[];
   /** The source addresses of the default routes. Behind 1:1 NAT, packets for a public address arrive at these. */
   readonly defaults: readonly string[];
+  /** By interface, the machine's own IPv4 address where masquerading could take a floating one instead. */
+  readonly linkSources?: Readonly<Record<string, string>>;
   /** For clients, unless the user has given others. */
   readonly detectedPublic: readonly string[];
   /** Whether the machine reaches the outside by IPv6, and has never had an IPv4 default route. */

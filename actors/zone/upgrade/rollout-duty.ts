@@ -155,7 +155,8 @@ function isRebootReport(
 ): boolean {
   const old = before && rebootRecord.decode(before);
   const next = rebootRecord.parse(value ?? '');
-  if (behalf !== undefined || old?.peer !== peer || next?.peer !== peer) return false;
+  if (behalf !== undefined || !old || !next || old.peer !== peer || next.peer !== peer)
+    return false;
   return next.boot === '' || (next.boot === old.boot && next.untilMs === old.untilMs);
 }
 

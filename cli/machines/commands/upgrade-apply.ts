@@ -21,7 +21,7 @@ const apply: Command = {
     archive: {
       value: 'FILE',
       repeatable: true,
-      help: 'a release archive for each architecture, like ARCHIVE (default: this program)',
+      help: 'a release archive for each architecture (default: this program)',
     },
     ssh: {
       value: 'PATTERN',

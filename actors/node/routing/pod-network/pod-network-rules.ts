@@ -2,6 +2,7 @@
 // machines.
 
 import type { RuleSection } from '../nftables/ruleset.ts';
+import { MASQUERADE } from '../services/base-rules.ts';
 import { INNER_PORTS } from './overlay-links.ts';
 import { REPLICA_MARK, replicaOutputRules } from './replica-tunnel.ts';
 import { CARRIER_ADDRESS } from './route-plan.ts';
@@ -53,8 +54,8 @@ export const podNetworkRuleSection: RuleSection = {
       `meta skuid @${PROXY_USERS} ${family} saddr @own-pods ${family} daddr @all-pods ${family} daddr != @own-pods snat to ${family} saddr | ${HOST_BITS[family]}`,
       // Other machines have no return route to an external client, and external hosts have none to a pod.
       `oifname "skein-*" ${family} saddr != @all-pods meta mark & ${REPLICA_MARK} == 0 masquerade`,
-      `${family} daddr @all-pods ${family} daddr != @own-pods ${family} saddr != @all-pods masquerade`,
-      `${family} saddr @own-pods ${family} daddr != @all-pods masquerade`,
+      `${family} daddr @all-pods ${family} daddr != @own-pods ${family} saddr != @all-pods goto ${MASQUERADE}`,
+      `${family} saddr @own-pods ${family} daddr != @all-pods goto ${MASQUERADE}`,
     ],
     pass: [
       // Every packet passes here, so rare cases have their own chains. A packet to a pod of a dead machine is rejected,

@@ -48,6 +48,10 @@ const sources = (address: string): Readonly<Record<string, string>> =>
 const withoutRefusal = (family: Family): string =>
   `tcp flags & rst == rst ct status & assured == 0 ct original ${family} daddr @retried drop`;
 
+/** The chain that masquerades to the machine's own address, and the map of the interfaces where that is not the first. */
+export const MASQUERADE = 'to-own-source';
+export const LINK_SOURCES = 'link-sources';
+
 export const serviceRuleSection: RuleSection = {
   sets: (family, choosing) => {
     const address = typeOf(family);
@@ -67,6 +71,7 @@ export const serviceRuleSection: RuleSection = {
       'set strangers': `type ${address};`,
       'set service-ranges': `type ${address}; flags interval;`,
       [`map ${PROXY_SOURCES}`]: `type uid : ${address};`,
+      [`map ${LINK_SOURCES}`]: `type ifname : ${address};`,
       'set pods-here': `type ${address};`,
       // Frontends whose clients are sent to another endpoint when one refuses the connection.
       'set retried': `type ${address};`,
@@ -80,12 +85,13 @@ export const serviceRuleSection: RuleSection = {
       `${family} daddr . meta l4proto vmap @virtual-ips`,
     ],
     'to-near-services': [`${family} daddr . meta l4proto . th dport vmap @near-services`],
+    [MASQUERADE]: [`snat to oifname map @${LINK_SOURCES}`, 'masquerade'],
     'in-own-name': [
       `${family} daddr @service-ranges snat to meta skuid map @${PROXY_SOURCES}`,
       'oifname "lo" return',
       `${family} saddr . ${family} daddr @itself masquerade`,
-      `${family} saddr @service-ranges masquerade`,
-      `ct status dnat ${family} daddr @strangers masquerade`,
+      `${family} saddr @service-ranges goto ${MASQUERADE}`,
+      `ct status dnat ${family} daddr @strangers goto ${MASQUERADE}`,
       `ct status dnat ct original ${family} daddr @service-ranges meta l4proto @short-ways meta iifkind "bridge" meta oifkind "bridge" masquerade`,
     ],
     // Cluster IPs are local addresses, so a host process that listens on a wildcard address would be reachable at them

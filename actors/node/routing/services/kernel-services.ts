@@ -4,6 +4,7 @@ import { FURTHER_SET } from '../../../objects/routing/firewall-denials.ts';
 import type { ZoneNetwork } from '../../../objects/routing/zone-network.ts';
 import type { EndpointSelectionMode, Family, RulesetChange, Ruleset } from '../nftables/ruleset.ts';
 import { ANY_PORT } from '../route-table.ts';
+import { LINK_SOURCES } from './base-rules.ts';
 import type { MachineShell } from './machine-shell.ts';
 import { itemsIn } from '../ip-output.ts';
 import { enableHairpin } from './hairpin.ts';
@@ -25,8 +26,14 @@ export interface KernelServices {
   ) => void;
   /** Adds or removes the address of a pod of this machine. */
   readonly putPod: (address: string, isHere: boolean) => void;
-  /** Replaces the machine's further addresses, at which the firewall's denials for its primary ones apply too. */
-  readonly putFurther: (addresses: readonly string[]) => void;
+  /**
+   * Replaces the machine's further addresses, at which the firewall's denials for its primary ones apply too, and the
+   * addresses to which its interfaces masquerade instead.
+   */
+  readonly putFurther: (
+    addresses: readonly string[],
+    linkSources?: Readonly<Record<string, string>>,
+  ) => void;
   /**
    * Starts a full resync, for an actor that starts or restarts. The actor puts everything, then calls the returned
    * function, which removes whatever was not put.
@@ -74,6 +81,7 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
   let oldOwners = new Set<string>();
   let oldPods = new Set<string>();
   let further: readonly string[] = [];
+  let sources: Readonly<Record<string, string>> = {};
   for (const family of families) rules.change(family, fixedElements(family, network, hasShortWays));
 
   /** Deletes stale conntrack entries only after the rules have changed, or the same entry would be created again. */
@@ -135,7 +143,17 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
   return {
     put,
     putPod,
-    putFurther: (addresses) => {
+    putFurther: (addresses, linkSources = {}) => {
+      for (const link of Object.keys({ ...sources, ...linkSources })) {
+        const [key, value] = [JSON.stringify(link), linkSources[link]];
+        if (value === sources[link] || !books.has('ip')) continue;
+        rules.change('ip', [
+          value === undefined
+            ? { type: 'no-element', in: LINK_SOURCES, key }
+            : { type: 'element', in: LINK_SOURCES, key, value },
+        ]);
+      }
+      sources = linkSources;
       for (const key of new Set([...further, ...addresses])) {
         const isWanted = addresses.includes(key);
         if (isWanted === further.includes(key) || !books.has(familyOf(key))) continue;

@@ -221,6 +221,25 @@ export function detectPublic(network: MachineNetwork, internal: string): readonl
   );
 }
 
+/** The kernel masquerades to an interface's first address, whatever the route's source is. */
+function linkSourcesOf(
+  seen: MachineNetwork,
+  own: readonly LinkAddress[],
+): Readonly<Record<string, string>> {
+  const floating = seen.addresses.filter((one) => !own.includes(one));
+  // Pods follow a route that names a floating address as its source, as the machine's programs do.
+  const isChosen = (link: string): boolean =>
+    floating.some((one) => one.link === link && seen.defaults.includes(one.address));
+  return Object.fromEntries(
+    floating.flatMap(({ link, address }) => {
+      const [source, second] = alike({ ...seen, addresses: own }, link, address);
+      return source === undefined || second !== undefined || isChosen(link)
+        ? []
+        : [[link, source.address]];
+    }),
+  );
+}
+
 /** What the machine has now. While the chosen address is missing, the default route's stands in for it. */
 export function addressesFor(seen: MachineNetwork, choice: AddressChoice): OwnAddresses {
   const isPresent = linkOf(seen, choice.address) !== undefined;
@@ -230,6 +249,7 @@ export function addressesFor(seen: MachineNetwork, choice: AddressChoice): OwnAd
   const used = [internal, ...defaults];
   const own = seen.addresses.filter((one) => !isFloating(seen, used, one));
   const all = own.map(({ address }) => address);
+  const linkSources = linkSourcesOf(seen, own);
   const usedLinks = used.map((address) => linkOf(seen, address));
   return {
     internal,
@@ -239,6 +259,7 @@ export function addressesFor(seen: MachineNetwork, choice: AddressChoice): OwnAd
       .map(({ address }) => address)
       .sort(),
     defaults,
+    ...(Object.keys(linkSources).length > 0 && { linkSources }),
     // An upgrade changes no address of a Node.
     detectedPublic:
       choice.origin === 'upgrade' ? [] : detectPublic({ addresses: own, defaults }, internal),

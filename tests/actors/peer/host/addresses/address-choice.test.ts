@@ -289,3 +289,13 @@ describe('what `skein install` says about addresses', () => {
     assert.equal(textOf('eth0=10.0.0.2* docker0=172.17.0.1'), '');
   });
 });
+
+describe('the source of pods', () => {
+  it("is the machine's own address beside a floating one, unless the route names that", () => {
+    const own = after(FIRST, 'eth0=192.0.2.11/32*');
+    const sourcesAt = (text: string): unknown => addressesAt(own, text).linkSources;
+    assert.deepEqual(sourcesAt('eth0=192.0.2.50/32 eth0=192.0.2.11/32*'), { eth0: '192.0.2.11' });
+    assert.equal(sourcesAt('eth0=192.0.2.50/32* eth0=192.0.2.11/32'), undefined);
+    assert.equal(sourcesAt('eth0=192.0.2.11/32* eth1=10.0.0.1/32'), undefined);
+  });
+});
