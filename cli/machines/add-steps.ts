@@ -175,7 +175,7 @@ export async function startPeers(
   await installer.each(others, (machine) => join(addition, machine, { sponsor }));
   // A probe also fails while another machine is only half installed.
   await installer.each(
-    newcomers.filter((machine) => installer.reportOf(machine)?.hasFault === true),
+    [...members, ...newcomers].filter((machine) => installer.reportOf(machine)?.hasFault === true),
     (machine) => installer.install(machine, ['--prepare', ...firewallFlags(addition)]),
   );
   return founder;
