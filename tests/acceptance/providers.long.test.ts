@@ -160,7 +160,7 @@ for (const [provider, profile] of Object.entries(PROFILES)) {
         for (const pod of pods.trim().split('\n'))
           await run(`skein exec ${pod} -- timeout 20 wget -q -O /dev/null ${LAPTOP}/Release`);
         await run(
-          `sed -i 's/^    image: nginx/&\\n    ports: ["8080:80"]/' compose.yaml; skein deploy`,
+          'skein expose deployment web -n hello --name open --type LoadBalancer --port 8080 --target-port 80',
         );
         await eventually(
           () =>
