@@ -145,7 +145,8 @@ export function createKernelServices(options: KernelServicesOptions): KernelServ
     putPod,
     putFurther: (addresses, linkSources = {}) => {
       for (const link of Object.keys({ ...sources, ...linkSources })) {
-        const [key, value] = [JSON.stringify(link), linkSources[link]];
+        const key = JSON.stringify(link);
+        const value = linkSources[link];
         if (value === sources[link] || !books.has('ip')) continue;
         rules.change('ip', [
           value === undefined
