@@ -15,7 +15,7 @@ import {
 import { usualLoginFile } from '../client/kubeconfig/login-files.ts';
 import { readLoginFile } from '../client/login/book-file.ts';
 import type { Session } from '../client/session.ts';
-import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
+import { asFailure, CommandFailure, isForbidden, refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { originOf, type Origin } from './kubeconfig-origin.ts';
 import { quote } from './ssh.ts';
@@ -45,8 +45,8 @@ async function askOrigin(terminal: Terminal, access: PeerAccess): Promise<Origin
     );
     return gitVersion.includes('skein') ? 'skein' : 'other';
   } catch (error) {
-    // A peer tells anybody its version.
-    return [401, 403].includes(asFailure(error).status?.code ?? 0) ? 'other' : originOf(access);
+    // A peer whose administrators hide its version responds with 401, never with 403.
+    return isForbidden(error) ? 'other' : originOf(access);
   }
 }
 

@@ -7,6 +7,7 @@ import { parse } from 'yaml';
 import type { HostedPeer } from '../../../actors/index.ts';
 import { createRequest } from '../../../actors/zone/pki/x509-authority.ts';
 import { quantityUnits } from '../../../actors/values/quantity.ts';
+import { eventually } from '../../until.ts';
 import { useHostedPeers } from './hosted-peers.ts';
 
 interface Kubeconfig {
@@ -112,7 +113,11 @@ describe('a peer on this machine', () => {
 
   it('requires authentication: without a certificate it serves only its health and version', async () => {
     assert.equal((await call(founder, 'GET', '/api/v1/pods', undefined, true)).status, 401);
-    assert.equal((await call(founder, 'GET', '/version', undefined, true)).status, 200);
+    // A duty creates the default roles shortly after the cluster.
+    await eventually(
+      () => call(founder, 'GET', '/version', undefined, true),
+      ({ status }) => status === 200,
+    );
   });
 
   it('authenticates a bearer token, at any peer', async () => {
