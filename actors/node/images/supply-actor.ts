@@ -22,8 +22,11 @@ type Pod = Stored<'Pod'>;
 /** The age of a registry's verdict that a waiting user accepts, and that periodic checks accept. */
 export const FRESH_MS = 10_000;
 export const PERIODIC_MS = 3_600_000;
-/** For a whole survey. Checks that take longer go on, and the next survey finds their verdicts cached. */
-const SURVEY_TIMEOUT_MS = 3_000;
+/**
+ * For a whole survey, and longer than a registry may take to respond. Checks that take longer go on, and the next survey
+ * finds their verdicts cached.
+ */
+const SURVEY_TIMEOUT_MS = 10_000;
 /** A larger survey accepts older verdicts, which keeps it below five requests a second however often it is repeated. */
 const AGE_PER_POD_MS = 200;
 const REQUESTS_LIMIT = 64;

@@ -1,7 +1,7 @@
 // Checks from where a replacement of one of this machine's pods would get its images. A registry gets one HEAD request
 // for each image and login, and its verdict is cached.
 
-import { createSingleFlight, failed, SkeinError } from '../../../runtime/index.ts';
+import { createSingleFlight, failed, SkeinError, withTimeout } from '../../../runtime/index.ts';
 import type { Clock, Result } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { imageSourceOf } from '../../kinds/pod/pod-images.ts';
@@ -25,6 +25,8 @@ type Login = RegistryCredentials | undefined;
 const VERDICTS_LIMIT = 2_048;
 /** A failure is checked again sooner than the caller asks, so that its alert ends soon after the repair. */
 const FAILURE_TTL_MS = 600_000;
+/** A registry that gave no verdict last time delays a command only this long. */
+const UNREACHABLE_TIMEOUT_MS = 2_000;
 const WHY_LIMIT = 300;
 
 export interface SupplyCheckOptions extends Pick<
@@ -78,19 +80,22 @@ const isRefusal = ({ code }: SkeinError): boolean =>
 function createVerdictCache({ registries, locate, clock }: SupplyCheckOptions) {
   const verdicts = createBoundedCache<{ atMs: number; verdict: Result<string> }>(VERDICTS_LIMIT);
   const asking = createSingleFlight<Result<string>>();
-  return (image: string, credentials: Login, maxAgeMs: number): Promise<Result<string>> => {
+  return async (image: string, credentials: Login, maxAgeMs: number): Promise<Result<string>> => {
     const key = JSON.stringify([image, credentials]);
-    return asking(key, async () => {
-      const last = verdicts.get(key);
-      const ttlMs = last?.verdict.ok === true ? maxAgeMs : Math.min(maxAgeMs, FAILURE_TTL_MS);
-      if (last !== undefined && clock.monotonicMs() - last.atMs < ttlMs) return last.verdict;
+    const last = verdicts.get(key);
+    const atMs = clock.monotonicMs();
+    const ttlMs = last?.verdict.ok === true ? maxAgeMs : Math.min(maxAgeMs, FAILURE_TTL_MS);
+    if (last !== undefined && atMs - last.atMs < ttlMs) return last.verdict;
+    const next = asking(key, async () => {
       const reference = parseImageReference(image)!;
       const location = await locate({ ...reference, credentials });
       const name = reference.digest ?? reference.tag ?? 'latest';
       const verdict = await registries.resolve(location, name, { isHeadOnly: true });
-      verdicts.set(key, { atMs: clock.monotonicMs(), verdict });
+      verdicts.set(key, { atMs, verdict });
       return verdict;
     });
+    if (last === undefined || last.verdict.ok || isRefusal(last.verdict.error)) return next;
+    return (await withTimeout(clock, UNREACHABLE_TIMEOUT_MS, next)) ?? last.verdict;
   };
 }
 

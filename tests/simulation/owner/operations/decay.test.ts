@@ -75,13 +75,25 @@ describe('decay', () => {
       registry.setBusy(true);
       await world.sleep(15);
       assert.match(await skein('doctor'), /unknown whether registry.test\/private:1 can still/);
+      registry.slowDown(() => world.sleep(7));
+      await world.sleep(15);
+      const startMs = world.clock.monotonicMs();
+      assert.match(await skein('doctor'), /unknown whether/);
+      assert.ok(world.clock.monotonicMs() - startMs < 4_000, 'a failing registry delays a command');
+
       registry.setBusy(false);
+      await world.sleep(15);
+      registry.slowDown(() => world.sleep(0));
+      assert.doesNotMatch(await skein('doctor'), /image|unknown/);
+      // A slow registry's verdict is waited for.
+      registry.slowDown(() => world.sleep(7));
       registry.protect(IMAGE, 'third');
       await world.sleep(15);
       const report = await skeinFails('doctor');
       assert.match(report, new RegExp(`shop/app is at risk from the loss of ${first}.*accepts`));
       assert.match(report, /renew the login in Secret shop\/login/i);
       assert.match(await skein(`why node/${first}`), /shop\/app +stops: .*no longer accepts/);
+      registry.slowDown(() => world.sleep(0));
 
       await skein(`drain ${first}`);
       const second = await runningOn(site);

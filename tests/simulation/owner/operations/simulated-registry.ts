@@ -53,6 +53,8 @@ export interface SimulatedRegistry extends Registries {
   readonly protect: (name: string, password: string) => void;
   /** A busy registry responds with 429. */
   readonly setBusy: (isBusy: boolean) => void;
+  /** From now on, each resolution of a tag or digest first waits for `delay`. */
+  readonly slowDown: (delay: () => Promise<void>) => void;
   /** How often a tag or digest was resolved. */
   readonly resolutions: () => number;
 }
@@ -64,6 +66,7 @@ export function createSimulatedRegistry(): SimulatedRegistry {
   const passwords = new Map<string, string>();
   let isBusy = false;
   let resolutions = 0;
+  let delay: (() => Promise<void>) | undefined;
   const refusal = ({ repository, credentials }: RegistryLocation): Result<never> | undefined => {
     if (isBusy)
       return failed(new SkeinError('unavailable', 'status 429', { status: 429, isAnswered: true }));
@@ -79,6 +82,7 @@ export function createSimulatedRegistry(): SimulatedRegistry {
     protect: (name, password) =>
       void passwords.set(parseImageReference(name)!.repository, password),
     setBusy: (value) => void (isBusy = value),
+    slowDown: (value) => void (delay = value),
     resolutions: () => resolutions,
     publish: (name, config) => {
       const { repository, tag = 'latest' } = parseImageReference(name) ?? {};
@@ -89,6 +93,7 @@ export function createSimulatedRegistry(): SimulatedRegistry {
     resolve: async (location, reference) => {
       const { repository } = location;
       resolutions++;
+      if (delay !== undefined) await delay();
       const refused = refusal(location);
       if (refused !== undefined) return refused;
       const digest = blobs.has(reference) ? reference : tags.get(`${repository}:${reference}`);
