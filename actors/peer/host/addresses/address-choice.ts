@@ -42,6 +42,8 @@ export const addressChoiceSchema = z.object({
   former: z.string().optional(),
   /** The source addresses that the default routes had first. A route without `src` takes any address listed earlier. */
   sources: z.array(z.string()).optional(),
+  /** A /32 that 0.4.0 took for the public address. It stays that while the machine has it, although it may be floating. */
+  inheritedPublic: z.string().optional(),
 });
 export type AddressChoice = z.infer<typeof addressChoiceSchema>;
 
@@ -221,6 +223,19 @@ export function detectPublic(network: MachineNetwork, internal: string): readonl
   );
 }
 
+/** 0.4.0 stored no `sources`, and took a /32 for the machine's own if its interface listed it first. */
+export function inheritedPublicOf(
+  network: MachineNetwork,
+  stored: AddressChoice | undefined,
+): string | undefined {
+  if (stored?.address === undefined || stored.sources !== undefined) return stored?.inheritedPublic;
+  const addresses = network.addresses.filter(
+    (one) => one.isHost !== true || alike(network, one.link, one.address)[0] === one,
+  );
+  const [first] = detectPublic({ ...network, addresses }, stored.address);
+  return entryOf(network, first)?.isHost === true ? first : undefined;
+}
+
 /** The kernel masquerades to an interface's first address, whatever the route's source is. */
 function linkSourcesOf(
   seen: MachineNetwork,
@@ -251,6 +266,11 @@ export function addressesFor(seen: MachineNetwork, choice: AddressChoice): OwnAd
   const all = own.map(({ address }) => address);
   const linkSources = linkSourcesOf(seen, own);
   const usedLinks = used.map((address) => linkOf(seen, address));
+  const inherited = entryOf(seen, choice.inheritedPublic);
+  const candidates =
+    inherited === undefined
+      ? own
+      : [inherited, ...own.filter(({ address }) => familyOf(address) === 'IPv6')];
   return {
     internal,
     all: [...new Set([...used.filter((one) => all.includes(one)), ...all])],
@@ -262,7 +282,9 @@ export function addressesFor(seen: MachineNetwork, choice: AddressChoice): OwnAd
     ...(Object.keys(linkSources).length > 0 && { linkSources }),
     // An upgrade changes no address of a Node.
     detectedPublic:
-      choice.origin === 'upgrade' ? [] : detectPublic({ addresses: own, defaults }, internal),
+      choice.origin === 'upgrade'
+        ? []
+        : detectPublic({ addresses: candidates, defaults }, internal),
     isIpv6Only: choice.hadIpv4 !== true && (seen.defaults[0] ?? internal).includes(':'),
     ...(!isPresent && { missing: choice.address ?? '' }),
   };

@@ -15,6 +15,7 @@ import {
   addressesFor,
   choiceOf,
   followedChoice,
+  inheritedPublicOf,
   renewChoice,
   upgradedChoice,
 } from './address-choice.ts';
@@ -109,13 +110,15 @@ export async function trackAddresses(
   const watchers = new Set<() => void>();
   let network = await readMachineNetwork();
   let choice = await firstChoice(network, options);
-  let hadIpv4 = (await readChoice(path))?.hadIpv4 === true;
+  const earlier = await readChoice(path);
+  const inheritedPublic = inheritedPublicOf(network, earlier);
+  let hadIpv4 = earlier?.hadIpv4 === true;
   const addressesOf = (chosen: AddressChoice): OwnAddresses => ({
     ...addressesFor(network, chosen),
     // `--public-ip none` keeps published ports on the internal address.
     ...(options.publicAddresses?.length === 0 && { reachable: [] }),
   });
-  let current = addressesOf({ ...renewChoice(network, choice), hadIpv4 });
+  let current = addressesOf({ ...renewChoice(network, choice), hadIpv4, inheritedPublic });
   let missingSinceMs: number | undefined;
   let stored = await readFile(path, 'utf8').catch(() => '');
   let saving = Promise.resolve();
@@ -123,7 +126,8 @@ export async function trackAddresses(
   const adopt = (next: AddressChoice): Promise<void> => {
     hadIpv4 ||= network.defaults.some((address) => isIP(address) === 4);
     const nowMs = clock.monotonicMs();
-    choice = { ...renewChoice(network, next, nowMs - (missingSinceMs ?? nowMs)), hadIpv4 };
+    const renewed = renewChoice(network, next, nowMs - (missingSinceMs ?? nowMs));
+    choice = { ...renewed, hadIpv4, inheritedPublic };
     const addresses = addressesOf(choice);
     missingSinceMs = addresses.missing === undefined ? undefined : (missingSinceMs ?? nowMs);
     if (!isDeepStrictEqual(addresses, current)) {

@@ -11,6 +11,7 @@ import {
   choiceOf,
   familiesFor,
   followedChoice,
+  inheritedPublicOf,
   renewChoice,
   SUCCESSION_TIMEOUT_MS,
   upgradedChoice,
@@ -169,6 +170,20 @@ describe('a machine with further addresses', () => {
     assert.deepEqual(now!.detectedPublic, ['203.0.113.2']);
     assert.deepEqual(now!.all, ['10.0.0.2', '203.0.113.2', '172.17.0.1']);
     assert.deepEqual(now!.reachable, ['10.0.0.2', '198.51.100.9', '203.0.113.2']);
+  });
+
+  it('keeps a /32 that 0.4.0 took for its public address, in any later order, until that is gone', () => {
+    const lan = 'eth0=10.0.0.2*';
+    const upgraded = (machine: string, stored = joinedBy('10.0.0.2', lan)): AddressChoice => ({
+      ...after(stored, machine),
+      inheritedPublic: inheritedPublicOf(networkOf(machine), stored),
+    });
+    const publicAt = (choice: AddressChoice, machine: string): readonly string[] =>
+      addressesFor(networkOf(machine), upgraded(machine, choice)).detectedPublic;
+    const choice = upgraded(`${OWN} ${lan}`);
+    assert.deepEqual(publicAt(choice, `${FLOATING} ${lan} ${OWN}`), ['203.0.113.2']);
+    assert.deepEqual(publicAt(choice, `${FLOATING} ${lan}`), []);
+    assert.deepEqual(publicAt(upgraded(`${lan} ${OWN}`), `${OWN} ${lan}`), []);
   });
 
   it('follows a second machine to another network, but not to a floating address', () => {
