@@ -130,7 +130,7 @@ describe('machines that are operated from the laptop', function () {
     const command = 'skein machines add root@m1 admin@m2 root@m3';
     assert.match(
       await refused(command),
-      /Nothing was changed\.\nm1: It is not reached at TCP 7460 from m3/,
+      /Nothing was changed\.\nm1, m2: It is not reached at TCP 7460 from m3/,
     );
     const first = await refused(`${command} --skip-port-check`);
     assert.match(first, /root@m3: failed: It reaches no peer at 192\.0\.2\.11:7460/);
