@@ -1,7 +1,7 @@
 // Shows the progress of a transfer on standard error: as a bar at a terminal, and otherwise as an occasional line.
 
-import type { Terminal } from '../shell/terminal.ts';
 import { bytesText } from './amounts.ts';
+import { createLiveLines, type Screen } from './live-lines.ts';
 
 const BAR_WIDTH = 20;
 const BAR_INTERVAL_MS = 200;
@@ -17,24 +17,25 @@ function progressText(doneBytes: number, totalBytes: number | undefined): string
 /** Passes the chunks on. */
 export async function* withProgressBar(
   chunks: AsyncIterable<Uint8Array>,
-  { err, isInteractive }: Pick<Terminal, 'err' | 'isInteractive'>,
+  terminal: Screen,
   label: string,
   totalBytes?: number,
 ): AsyncGenerator<Uint8Array> {
-  const intervalMs = isInteractive ? BAR_INTERVAL_MS : LINE_INTERVAL_MS;
-  let dueMs = performance.now() + (isInteractive ? 0 : intervalMs);
+  const { isLive, draw } = createLiveLines(terminal);
+  const intervalMs = isLive ? BAR_INTERVAL_MS : LINE_INTERVAL_MS;
+  let dueMs = performance.now() + (isLive ? 0 : intervalMs);
   let doneBytes = 0;
   try {
     for await (const chunk of chunks) {
       doneBytes += chunk.length;
       if (performance.now() >= dueMs) {
         const text = `${label} ${progressText(doneBytes, totalBytes)}`;
-        err(isInteractive ? `\r\u001B[K${text}` : `${text}\n`);
+        draw([text], isLive ? [] : [text]);
         dueMs = performance.now() + intervalMs;
       }
       yield chunk;
     }
   } finally {
-    if (isInteractive) err('\r\u001B[K');
+    draw([]);
   }
 }
