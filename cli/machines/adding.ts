@@ -268,8 +268,11 @@ export async function addMachines(terminal: Terminal, options: AdditionOptions):
       { client: (await options.openCluster()).client, terminal },
       restoration,
     );
-  const unfinished = machines.filter(
-    (machine) => installer.hasFailed(machine) || installer.reportOf(machine)?.hasFault === true,
-  );
+  const unfinished = machines.filter((machine) => {
+    const { hasFault = false, missingPackages = [] } = installer.reportOf(machine) ?? {};
+    // Certificates were asked for, and only the proxy can serve them.
+    const lacksProxy = acme !== undefined && missingPackages.includes('haproxy');
+    return installer.hasFailed(machine) || hasFault || lacksProxy;
+  });
   if (unfinished.length > 0) throw refused(`Not finished: ${destinationsOf(unfinished)}. ${again}`);
 }

@@ -15,6 +15,7 @@ export interface InstallationReport {
   /** The peer is not ready, or the machine cannot run pods. */
   readonly hasFault: boolean;
   readonly hasPassedProbe: boolean;
+  readonly missingPackages: readonly string[];
   readonly needsRestart: boolean;
   /** The id of the token that the first machine of a zone creates for the others. */
   readonly unusedToken: string | undefined;
@@ -31,6 +32,7 @@ export function parseReport(output: string): InstallationReport {
     ],
     hasFault: FAULT.test(output),
     hasPassedProbe: /^probe of \S+: passed/m.test(output),
+    missingPackages: output.match(/(?<=^The package )\S+(?= is missing)/gm) ?? [],
     needsRestart: /^The peer must restart/m.test(output),
     unusedToken: /--token (\w+)\./.exec(output)?.[1],
   };

@@ -1,5 +1,6 @@
 // Runs `skein install` on machines over SSH, and keeps the outcome and the notes of each.
 
+import { listText } from '../../actors/index.ts';
 import { mapConcurrently } from '../../runtime/index.ts';
 import { asFailure } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
@@ -43,6 +44,8 @@ export interface Installer {
 function resultText({ outcome, report, hasFailed }: MachineState): string {
   if (hasFailed || report === undefined) return outcome;
   if (report.hasFault) return `${outcome}, but has a fault`;
+  if (report.missingPackages.length > 0)
+    return `${outcome}, but lacks ${listText(report.missingPackages)}`;
   return report.hasPassedProbe ? `${outcome}, and has passed its probe` : outcome;
 }
 

@@ -89,6 +89,11 @@ To add a machine whose root also administers this cluster, run this there within
     ]);
   });
 
+  it('names the packages that stay missing', () => {
+    const output = 'apt-get failed:\nThe package haproxy is missing. Without it, …\n';
+    assert.deepEqual(parseReport(output).missingPackages, ['haproxy']);
+  });
+
   it('has a fault if the probe has failed', () =>
     assert.deepEqual(
       ['passed', 'failed'].map((probe) => parseReport(outputOf('m1', probe)).hasFault),
