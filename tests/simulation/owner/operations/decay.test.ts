@@ -136,6 +136,20 @@ describe('decay', () => {
       await runningOn(site);
     }));
 
+  it("of a login shows in the forecast of a zone's loss", () =>
+    runOnSite({ aws: 1, paris: 1 }, async (site) => {
+      const { skein, registry, world } = site;
+      await start(site, 'Always');
+      await skein('spread shop --over aws,paris');
+      await world.sleep(30);
+      assert.match(await skein('why zone/aws'), /no workload stops/);
+      registry.protect(IMAGE, 'second');
+      await world.sleep(15);
+      const forecast = await skein('why zone/aws');
+      assert.doesNotMatch(forecast, /no workload stops/);
+      assert.match(forecast, /shop\/app .*no longer accepts the login/);
+    }));
+
   it('of the next kernel is reported, and stops the reboot of a machine with replicas', () =>
     runOnSite({ aws: 3 }, async (site) => {
       const { skein, skeinFails, machines, world } = site;
