@@ -196,7 +196,7 @@ export async function restartMembers(
       const failed = due.find(installer.hasFailed);
       if (failed !== undefined)
         throw refused(`It is unchanged, because ${nameOf(failed)} has failed.`);
-      await awaitRestartTurn(terminal, machine, (text) => installer.show(machine, text));
+      await awaitRestartTurn(terminal, machine, (text) => installer.showWait(machine, text));
       const changes = changesFor(request, machine);
       installer.show(machine, 'restarting the peer');
       await installer.install(machine, changes);

@@ -25,6 +25,8 @@ interface MachineState {
 
 export interface Installer {
   readonly show: (machine: Inspected, text: string) => void;
+  /** Also printed where the progress is not shown. */
+  readonly showWait: (machine: Inspected, text: string) => void;
   readonly note: (machine: Inspected, text: string) => void;
   readonly setOutcome: (machine: Inspected, text: string) => void;
   /** Later runs use this release instead of the installed one. */
@@ -49,6 +51,12 @@ function resultText({ outcome, report, hasFailed }: MachineState): string {
   return report.hasPassedProbe ? `${outcome}, and has passed its probe` : outcome;
 }
 
+/** The engine is the last step of the preparation. */
+function stepText(line: string, flags: readonly string[]): string {
+  if (!line.startsWith('Container engine: ')) return line;
+  return flags.includes('--prepare') ? 'is prepared' : 'starting the peer, and probing it';
+}
+
 export function createInstaller(terminal: Terminal, machines: readonly Inspected[]): Installer {
   const progress = startProgress(
     terminal,
@@ -65,6 +73,10 @@ export function createInstaller(terminal: Terminal, machines: readonly Inspected
   const hasFailed: Installer['hasFailed'] = (machine) => stateOf(machine).hasFailed;
   return {
     show,
+    showWait: (machine, text) => {
+      show(machine, text);
+      progress.announce(`${nameOf(machine)} ${text}`);
+    },
     hasFailed,
     note: (machine, text) => void stateOf(machine).notes.push(text),
     setOutcome: (machine, text) => void (stateOf(machine).outcome = text),
@@ -76,7 +88,7 @@ export function createInstaller(terminal: Terminal, machines: readonly Inspected
     install: async (machine, flags, input = '') => {
       const state = stateOf(machine);
       const onLine = (line: string): void => {
-        if (STEP.test(line)) show(machine, line);
+        if (STEP.test(line)) show(machine, stepText(line, flags));
         if (line.startsWith('Waiting for'))
           progress.announce(
             'Another program holds the lock of a package manager. Waiting for up to 15 minutes.',
@@ -96,7 +108,7 @@ export function createInstaller(terminal: Terminal, machines: readonly Inspected
           const state = stateOf(machine);
           await step(machine).catch((error: unknown) => {
             state.outcome = terminal.interrupted.aborted
-              ? 'interrupted'
+              ? 'interrupted: run this command again to finish'
               : `failed: ${asFailure(error).message}`;
             state.hasFailed = true;
           });

@@ -42,7 +42,7 @@ export async function awaitRestartTurn(
     until: (obstacle) => obstacle === undefined,
     timeoutMs: TURN_TIMEOUT_MS,
     intervalMs: TURN_INTERVAL_MS,
-    progress: (obstacle) => [`waits to restart its peer, because ${obstacle}`],
+    progress: (obstacle) => [`waits up to two minutes to restart its peer, because ${obstacle}.`],
     timeoutText: (obstacle) => `Its peer was not restarted, because ${obstacle}.`,
   });
 }

@@ -139,7 +139,7 @@ export function loginFailure(destination: string, { code, stdout, stderr }: Exit
       stderr: `This machine accepts the user ${user}: name it as ${user}@${host}.`,
     };
   const advice = stderr.includes('Permission denied')
-    ? "Name the user of the machine's image, as in ubuntu@HOST, and the key with -i FILE."
+    ? "The user or the key is not accepted. Name the user of the machine's image, as in ubuntu@HOST, and its private key with -i FILE."
     : '';
   return {
     code,

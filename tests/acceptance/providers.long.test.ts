@@ -33,7 +33,7 @@ async function followRemedy(site: Site, command: string, output: string): Promis
   const [, user] = /name it as (\w+)@/.exec(output) ?? [];
   const [, flags] = /end this command with: (.*)/.exec(output) ?? [];
   const [, ports] = /Allow (.*) in the firewall of the provider/.exec(output) ?? [];
-  if (output.includes('the key with -i FILE'))
+  if (output.includes('key with -i FILE'))
     return { name: 'key file', command: command.replace(' add ', ` add -i ${KEY_FILE} `) };
   if (user !== undefined) return { name: 'user', command: command.replaceAll('root@', `${user}@`) };
   if (flags !== undefined)
@@ -217,6 +217,8 @@ for (const [provider, profile] of Object.entries(PROFILES)) {
           await run('skein get nodes -l disk=ssd -o name'),
           'node/m1\nnode/m2\nnode/m3\n',
         );
+        await run(`skein machines add -i ${KEY_FILE} ubuntu@m1 --reconfigure -- --unset label`);
+        assert.equal(await run('skein get nodes -l disk=ssd -o name'), 'node/m2\nnode/m3\n');
         await run(`skein machines remove -i ${KEY_FILE} ubuntu@m3 --yes`);
         const rules = await site().machine('m3').run('iptables -S; cat /etc/iptables/rules.v4');
         assert.doesNotMatch(rules, /skein/);

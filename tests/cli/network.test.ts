@@ -68,7 +68,7 @@ describe('the networks of a cluster', () => {
     [['--pod-port', '80'], /podPort/],
     [['--pod-port', '65534'], /podPort/],
     [['--load-balancers', 'nobody'], /loadBalancers/],
-    [['--publish-on', 'some'], /publishOn.*"primary".*not "some"/],
+    [['--publish-on', 'some'], /--publish-on "some" is not all or primary/],
     [['--trusted-lan', 'perhaps'], /is not yes or no/],
     [[], /Specify the change with a flag/],
   ];

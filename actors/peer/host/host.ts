@@ -162,7 +162,7 @@ function peerOptions(prepared: Prepared, { admission, twin, end }: Member): Peer
     version,
     taints: options.taints.map((taint) => ({ ...taint })),
     // A service's unit has all its flags, so there a missing flag was unset.
-    forgetsPublicAddresses: options.isService === true,
+    hasAllFlags: options.isService === true,
     isFounder: credentials.founding !== undefined,
     isWitness: credentials.isWitness === true,
     hasControllers: options.hasControllers !== false,

@@ -56,7 +56,11 @@ export function parsePassedFlags(
   const passed = parseInstallFlags(words);
   const reserved = [...RESERVED, ...alsoReserved].find((flag) => passed.isSet(flag) !== undefined);
   const unknown = unsetNames(passed).find((name) => !LASTING.includes(name));
-  const wrong = reserved ?? passed.positionals[0] ?? (unknown && `--unset ${unknown}`);
+  if (unknown !== undefined)
+    throw wrongUsage(
+      `--unset ${unknown} names no flag of a service: see \`skein install --help\`.`,
+    );
+  const wrong = reserved ?? passed.positionals[0];
   if (wrong === undefined) return passed;
   throw wrongUsage(`After --, give only flags for the service, not ${wrong}.`);
 }

@@ -114,10 +114,13 @@ export const networkSetCommand: Command = {
       if (text === 'yes' || text === 'no') return text === 'yes';
       throw wrongUsage(`--${flag} ${JSON.stringify(text)} is not yes or no.`);
     };
+    const publishOn = args.text('publish-on');
+    if (publishOn !== undefined && publishOn !== 'all' && publishOn !== 'primary')
+      throw wrongUsage(`--publish-on ${JSON.stringify(publishOn)} is not all or primary.`);
     const given = {
       pool: listOf(args.text('pool')),
       loadBalancers: args.text('load-balancers'),
-      publishOn: args.text('publish-on'),
+      publishOn,
       trustsLan: answerTo('trusted-lan'),
       growsPods: answerTo('grow-pod-ranges'),
       podPort: args.count('pod-port'),

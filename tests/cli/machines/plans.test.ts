@@ -108,7 +108,7 @@ describe('new flags for a member', () => {
       flagChanges(unit, parsePassedFlags(line.split(' ')));
     assert.deepEqual(changes('--label a=b --unset taint --open-firewall'), []);
     assert.deepEqual(changes('--label a=c --unset price'), ['--label=a=c', '--unset=price']);
-    assert.throws(() => changes('--unset lable'), /not --unset lable/);
+    assert.throws(() => changes('--unset lable'), /--unset lable names no flag/);
   });
 
   it('wait while the quorum depends on it, or other work runs', () => {

@@ -9,6 +9,7 @@ import { LOCAL_STORAGE_KEY } from '../../../objects/storage/volume-claims.ts';
 import { RESERVED_KEY } from '../../../objects/routing/reserved-addresses.ts';
 import { PRICE_KEY } from '../../../objects/scheduling/node-price.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { flagsAnnotation, withoutFlagMarks } from './flag-marks.ts';
 import { advertised, withPressures } from './node-report.ts';
 import { FURTHER_KEY } from '../../../objects/routing/further-addresses.ts';
 import { DETECTED_KEY, publicAddressesOf } from '../../../objects/routing/machine-ports.ts';
@@ -43,8 +44,8 @@ export interface NodeSettings {
   readonly providerId?: string | undefined;
   /** The Node's `ExternalIP` addresses. Default: those of an earlier start, or else the detected ones. */
   readonly publicAddresses?: readonly string[] | undefined;
-  /** Whether the public addresses of an earlier start are dropped. */
-  readonly forgetsPublicAddresses?: boolean;
+  /** Whether a missing flag was unset, so that the Node loses what it set at an earlier start. */
+  readonly hasAllFlags?: boolean;
 }
 
 export interface NodeSelf extends NodeSettings {
@@ -86,10 +87,14 @@ export const SAFE_MODE_TAINT: Taint = { key: 'skein.dev/safe-mode', effect: 'NoS
  */
 export function nodeObject(
   self: NodeSelf,
-  existing: Stored<'Node'> | undefined,
+  stored: Stored<'Node'> | undefined,
   nowMs: number,
 ): Node {
-  const { machine, loopbackRange } = self;
+  const { machine, loopbackRange, hasAllFlags = false } = self;
+  const existing =
+    stored !== undefined && hasAllFlags && isSameMachine(self, stored)
+      ? withoutFlagMarks(stored)
+      : stored;
   // The pods of an engine get their addresses from its network plugins.
   const podRange = self.drivers.join().includes('cri') ? undefined : loopbackRange;
   const { providerID: _known, ...spec } = existing?.spec ?? {};
@@ -101,7 +106,7 @@ export function nodeObject(
   } = existing?.metadata.annotations ?? {};
   const isKept =
     isSameMachine(self, existing) &&
-    self.forgetsPublicAddresses !== true &&
+    !hasAllFlags &&
     publicAddressesOf(existing).join() !== (detectedBefore ?? '');
   const given = self.publicAddresses ?? (isKept ? publicAddressesOf(existing) : undefined);
   const detected = given === undefined ? (self.detectedPublic ?? []) : [];
@@ -120,6 +125,7 @@ export function nodeObject(
         ...annotations,
         ...(detected.length > 0 && { [DETECTED_KEY]: detected.join() }),
         ...(further.length > 0 && { [FURTHER_KEY]: further.join() }),
+        ...(hasAllFlags && flagsAnnotation(self)),
         'skein.dev/peer-id': self.peerId,
         'skein.dev/drivers': self.drivers.join(','),
         [LOCAL_STORAGE_KEY]: bytesQuantity(self.localStorageBytes),
