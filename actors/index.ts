@@ -106,7 +106,10 @@ export { imagePrefixOf, namespaceOfImage } from './kinds/values/namespace-image.
 export { PLACEMENT_FIELDS, type PlacementSpec } from './kinds/skein/placement-fields.ts';
 export { closestTo } from './values/spelling.ts';
 export { parseImageReference } from './kinds/values/image-reference.ts';
-export { isPodCompleted, MAY_COMPLETE } from './kinds/pod/pod-completion.ts';
+export { AT_START, isPodCompleted, MAY_COMPLETE } from './kinds/pod/pod-completion.ts';
+export { parseCronSchedule } from './kinds/batch/cron-schedule.ts';
+export { COMPOSE_PROJECT_LABEL } from './kinds/pod/compose-pod.ts';
+export { parsePasswords, PASSWORD_RULE } from './objects/ingress/nginx/passwords.ts';
 export { HOST_DEVICES } from './kinds/pod/host-devices.ts';
 export { BUILT_IN_IMAGE } from './objects/images/built-in-image.ts';
 export { matchesImage } from './objects/images/registry-secrets.ts';

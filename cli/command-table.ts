@@ -1,10 +1,9 @@
 // All commands, grouped by task in the order of the help. What users seldom type comes last.
 
-import {
-  composeConfigCommand,
-  composeLogsCommand,
-  composePsCommand,
-} from './compose/commands/compose.ts';
+import { composeConfigCommand, composeLogsCommand } from './compose/commands/compose.ts';
+import { composeBuildCommand } from './compose/commands/compose-build.ts';
+import { composeCpCommand } from './compose/commands/compose-cp.ts';
+import { composePsCommand } from './compose/commands/compose-ps.ts';
 import { composeExecCommands } from './compose/commands/compose-exec.ts';
 import { composeLifecycleCommands } from './compose/commands/compose-lifecycle.ts';
 import { composeVersionCommands } from './compose/commands/compose-versions.ts';
@@ -116,6 +115,8 @@ export const commandGroups: CommandGroups = [
       composePsCommand,
       composeLogsCommand,
       ...composeExecCommands,
+      composeCpCommand,
+      composeBuildCommand,
       ...composeLifecycleCommands,
       ...composeVersionCommands,
       composeConfigCommand,

@@ -48,6 +48,7 @@ const DRIVER: PortGuards<ContainerDriver> = {
   freeze: { isResult: false, timeoutMs: (_ids, timeoutMs) => timeoutMs + QUERY_TIMEOUT_MS },
   usage: VALUE,
   networkUsage: VALUE,
+  listeningPorts: VALUE,
   diskUsage: SLOW_VALUE,
   wildcardListeners: VALUE,
   setDeadline: QUERY,

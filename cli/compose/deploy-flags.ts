@@ -10,6 +10,11 @@ export const registryAuthFlag: FlagDefinition = {
   help: "store your logins for the project's registries in its namespace",
 };
 
+export const builderFlag: FlagDefinition = {
+  value: 'PROGRAM',
+  help: 'docker, podman or buildah (default: the first that works)',
+};
+
 export const timeoutFlag: FlagDefinition = {
   value: 'TIME',
   help: `how long a pull, and the rollout, may take (default: ${DEFAULT_TIMEOUT})`,

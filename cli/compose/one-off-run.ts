@@ -1,45 +1,48 @@
 // Runs a command once, in a new pod with a Compose service's image, variables, secrets and volumes.
 
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { waitFor, withDeadline } from '../client/waiting.ts';
+import { podFailure } from './deploy/progress.ts';
 import { recordedImages } from './deploy/project-images.ts';
-import { oneOffPod } from './translate/one-off.ts';
-import { namedAccounts } from './translate/service-image.ts';
+import { oneOffPod, type OneOff } from './translate/one-off.ts';
+import { prepareRun, type RunNeeds } from './deploy/run-preparation.ts';
+import { withFolders, type RunFolder } from './run-folders.ts';
 import { visible } from '../output/table.ts';
 import { refused } from '../shell/failure.ts';
 import { attachPod } from '../client/streams/attachment.ts';
 import { runPodCommand } from '../client/streams/pod-command.ts';
 import { podsOf, podState } from './service-pods.ts';
 import type { AppService } from './translate/context.ts';
-import type { ComposeProject } from './project.ts';
-import type { ProjectContext, ProjectObjects } from './deploy/project-objects.ts';
+import type { ProjectContext } from './deploy/project-objects.ts';
 import type { Session } from '../client/session.ts';
-import { translatorFor } from './deploy/translation.ts';
+import { clusterTranslator } from './deploy/translation.ts';
 import { randomHex } from '../../runtime/index.ts';
 
 /** The time that the pod of `run` has to pull its image and start. */
 const START_TIMEOUT_MS = 600_000;
 
-export interface OneOffRun extends Omit<Parameters<typeof oneOffPod>[1], 'name'> {
-  readonly project: ComposeProject;
-  readonly key: string;
+export interface OneOffRun extends Omit<OneOff, 'name' | 'scratchPaths'>, RunNeeds {
+  /** Of the pod. */
+  readonly name: string | undefined;
+  readonly folders: readonly RunFolder[];
+  /** Leaves the pod running, and prints its name. */
+  readonly isDetached: boolean;
 }
 
 /** The service as a deployment would create it now. Throws if its pod could not run, or would harm a volume. */
-async function runnableService(objects: ProjectObjects, run: OneOffRun): Promise<AppService> {
+async function runnableService(context: ProjectContext, run: OneOffRun): Promise<AppService> {
+  const { objects } = context;
   const { key } = run;
   const { project, images } = await recordedImages(objects, run.project, false);
-  const deployed = await objects.owned();
-  const app = translatorFor(objects.namespace, deployed)({ project, images });
+  const app = (await clusterTranslator(context, project))({ project, images });
   if (app.errors.length > 0) throw refused(app.errors.map(visible).join('\n'));
   const service = app.services.find((one) => one.key === key)!;
-  const claims = await Promise.all(
-    service.claims.map(({ claim }) => objects.get('PersistentVolumeClaim', claim)),
-  );
-  const isUnbuilt = project.model.services[key]!.build !== undefined && !images.has(key);
-  const lacksIds = namedAccounts(project.model.services[key]!).length > 0 && !images.has(key);
-  if (isUnbuilt || lacksIds || claims.includes(undefined) || deployed.length === 0)
-    throw refused(
-      `${key} lacks its image, its volumes or its project: run \`skein compose up ${key}\` first.`,
-    );
+  for (const { claim } of service.claims.filter(({ isAnonymous }) => !isAnonymous)) {
+    if ((await objects.get('PersistentVolumeClaim', claim)) === undefined)
+      throw refused(
+        `${key} needs the volume ${claim}, which namespace ${objects.namespace} does not have.`,
+      );
+  }
   const writes = service.claims.some(({ isReadOnly, isAnonymous }) => !isReadOnly && !isAnonymous);
   const isOwnCommand = run.command.length === 0 && run.entrypoint === undefined;
   if (
@@ -53,6 +56,23 @@ async function runnableService(objects: ProjectObjects, run: OneOffRun): Promise
   return service;
 }
 
+/** Throws if the container cannot start. */
+async function awaitStart({ objects, terminal }: ProjectContext, name: string): Promise<void> {
+  const failureOf = (pod: Pod | undefined): string | undefined => {
+    const { reason, message } = pod?.status?.containerStatuses?.[0]?.state?.terminated ?? {};
+    if (pod === undefined) return 'it was deleted';
+    return reason === 'StartError' ? message : podFailure(pod);
+  };
+  const pod = await withDeadline(objects.client, terminal.interrupted, START_TIMEOUT_MS, (signal) =>
+    waitFor(objects.client, signal, () => objects.get<Pod>('Pod', name), {
+      until: (found) =>
+        failureOf(found) !== undefined || (found?.status?.phase ?? 'Pending') !== 'Pending',
+    }),
+  );
+  if (failureOf(pod) !== undefined)
+    throw refused(`The pod ${name} did not start: ${failureOf(pod)}.`);
+}
+
 /** Resolves with the exit code of the command. The pod is deleted, also after Ctrl-C. */
 export async function runOneOff(
   session: Session,
@@ -60,19 +80,36 @@ export async function runOneOff(
   run: OneOffRun,
 ): Promise<number> {
   const { client, namespace, create } = objects;
-  const { stdin, tty } = run;
-  const service = await runnableService(objects, run);
+  const { stdin, tty, folders } = run;
+  await prepareRun({ objects, terminal }, run);
+  const service = await runnableService({ objects, terminal }, run);
   // A service of an inactive profile has none of these yet. Existing ones are left to the next deployment.
   for (const object of service.prerequisites.filter(({ kind }) => kind !== 'Service'))
     if ((await objects.get(object.kind, object.metadata.name)) === undefined)
       await objects.apply(object);
-  const name = `${service.name}-run-${randomHex(objects.client.random, 3)}`;
-  const pod = oneOffPod(service, { ...run, name });
+  const name = run.name ?? `${service.name}-run-${randomHex(objects.client.random, 3)}`;
+  if (run.name !== undefined && (await objects.get('Pod', name)) !== undefined)
+    throw refused(`The pod ${name} exists. Choose another --name, or delete it.`);
+  const pod = oneOffPod(service, {
+    ...run,
+    name,
+    scratchPaths: folders.map(({ target }) => target),
+  });
+  if (run.isDetached) {
+    await create(pod);
+    await awaitStart({ objects, terminal }, name);
+    terminal.out(`${name}\n`);
+    return 0;
+  }
+  const around =
+    folders.length === 0
+      ? undefined
+      : withFolders({ client, terminal }, { namespace, pod: name }, folders);
   const resource = (await session.resources()).named('pods');
   const target = { resource, namespace, startMs: START_TIMEOUT_MS };
   const exitCode = await runPodCommand(
     { client, terminal },
-    { ...target, pod, create, stdin: true, tty },
+    { ...target, pod, create, stdin: true, tty, around },
   );
   if (exitCode !== undefined) return exitCode;
   await create(pod);

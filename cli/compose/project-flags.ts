@@ -10,6 +10,7 @@ import { openProject, type ProjectObjects } from './deploy/project-objects.ts';
 import type { ComposeModel, ComposeProject } from './project.ts';
 import { readProject, type ProjectRequest } from './read/read-project.ts';
 import { EXTENSION, extensionOf } from './translate/extension.ts';
+import { withoutDockerClients } from './translate/proxy/docker-clients.ts';
 import { existingName } from './translate/names.ts';
 
 export const projectFlags: FlagDefinitions = {
@@ -52,8 +53,20 @@ function environmentOf({ args, terminal }: Invocation): string | undefined {
   );
 }
 
-/** With the services that the command line names and their dependencies, or with all. */
+/** The project as it runs in a cluster. Throws if a named service is left out there. */
 export function projectOf(
+  invocation: Invocation,
+  services: readonly string[] = invocation.args.positionals,
+): ComposeProject {
+  const project = withoutDockerClients(writtenProjectOf(invocation, services));
+  const absent = services.find((key) => !Object.hasOwn(project.model.services, key));
+  if (absent !== undefined)
+    throw refused(`${absent} does not run in the cluster: ${project.leftOut?.[absent]}.`);
+  return project;
+}
+
+/** With the services that the command line names and their dependencies, or with all. */
+export function writtenProjectOf(
   invocation: Invocation,
   services: readonly string[] = invocation.args.positionals,
 ): ComposeProject {

@@ -109,7 +109,19 @@ export interface ComposeHook extends OtherKeys {
   readonly command: readonly string[];
 }
 
+export interface ComposeSchedule extends OtherKeys {
+  readonly cron: string;
+  readonly timezone?: string;
+  readonly concurrency?: 'forbid' | 'queue';
+  readonly missed_fires?: 'one' | 'skip';
+}
+
 export interface ComposeService extends OtherKeys {
+  /** Only one of the top-level `jobs` has them. */
+  readonly triggers?: OtherKeys & {
+    readonly manual?: boolean;
+    readonly schedule?: readonly ComposeSchedule[];
+  };
   readonly image?: string;
   readonly build?: ComposeBuild;
   readonly platform?: string;
@@ -122,6 +134,7 @@ export interface ComposeService extends OtherKeys {
   readonly user?: string;
   readonly group_add?: readonly string[];
   readonly hostname?: string;
+  readonly domainname?: string;
   readonly container_name?: string;
   readonly ports?: readonly ComposePort[];
   readonly expose?: readonly string[];
@@ -187,7 +200,7 @@ export interface ComposeFile extends ComposeNamed {
 /** Values are literal: `$$` has become `$`. Extensions (`x-…`) are kept where the file has them. */
 export interface ComposeModel extends OtherKeys {
   readonly name: string;
-  /** The services of the active profiles. */
+  /** The services and the jobs of the active profiles. */
   readonly services: Names<ComposeService>;
   readonly networks?: Names<ComposeNamed>;
   readonly volumes?: Names<ComposeNamed>;
@@ -197,6 +210,10 @@ export interface ComposeModel extends OtherKeys {
 
 export interface ComposeProject {
   readonly model: ComposeModel;
+  /** Also has the services that the command line leaves out, and those of `leftOut`. */
+  readonly enabled: ComposeModel;
+  /** Why each service that needs a Docker engine is not in `model`. */
+  readonly leftOut?: Names<string>;
   /** The project directory, an absolute path. */
   readonly directory: string;
   /** Services that the files define and that the profiles or the command line leave out. */

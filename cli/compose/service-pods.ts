@@ -5,6 +5,7 @@ import type { ProjectObjects } from './deploy/project-objects.ts';
 import { isOnLostMachine } from './deploy/progress.ts';
 import { objectName, SERVICE_LABEL } from './translate/names.ts';
 import { ONE_OFF } from './translate/one-off.ts';
+import { refused } from '../shell/failure.ts';
 
 /** The pods of a service by name, without those of `run`. */
 export async function podsOf(objects: ProjectObjects, key: string): Promise<readonly Pod[]> {
@@ -23,4 +24,20 @@ export function podState(pod: Pod): string {
     ready === true &&
     status?.conditions?.some(({ type, status: value }) => type === 'Ready' && value === 'True');
   return isReady ? 'running' : 'running, not ready';
+}
+
+/** The running replica with this number, or all. Throws if there is none. */
+export async function runningPods(
+  objects: ProjectObjects,
+  key: string,
+  index: number | undefined,
+): Promise<readonly Pod[]> {
+  const running = (await podsOf(objects, key)).filter((pod) => podState(pod).startsWith('running'));
+  if (running.length === 0)
+    throw refused(`${key} is not running: \`skein compose ps\` shows its state.`);
+  if (index === undefined) return running;
+  const pod = running[index - 1];
+  if (pod === undefined)
+    throw refused(`${key} has no replica ${index}: use --index 1 to ${running.length}.`);
+  return [pod];
 }

@@ -9,9 +9,16 @@ export const MAY_COMPLETE = 'skein.dev/may-complete';
 /** The condition that the pod's node sets, and that nothing removes. */
 export const COMPLETED = 'skein.dev/Completed';
 
-export const mayComplete = ({ metadata, spec }: Readonly<Pod>): boolean =>
-  metadata?.annotations?.[MAY_COMPLETE] === 'true' &&
-  (spec?.restartPolicy ?? 'Always') === 'Always';
+/** The value for a pod that is probably a server, unless it ends within a minute. Peers of 0.4.0 restart it. */
+export const AT_START = 'at-start';
+const START_MS = 60_000;
+
+/** `ranMs` is how long the container ran before it exited with 0. */
+export function mayComplete({ metadata, spec }: Readonly<Pod>, ranMs: number): boolean {
+  const value = metadata?.annotations?.[MAY_COMPLETE];
+  const isAllowed = value === 'true' || (value === AT_START && ranMs < START_MS);
+  return isAllowed && (spec?.restartPolicy ?? 'Always') === 'Always';
+}
 
 export const isPodCompleted = ({ status }: Readonly<Pod>): boolean =>
   isConditionTrue(status?.conditions, COMPLETED);

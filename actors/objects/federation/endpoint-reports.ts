@@ -9,6 +9,7 @@ import { z } from 'zod';
 import type { KeyValue, StoreView } from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { lastingContainers } from '../../kinds/pod/lasting-containers.ts';
+import { listeningPortsOf } from '../../kinds/pod/listening-ports.ts';
 import { canonicalJson } from '../../kinds/values/canonical-json.ts';
 import { hash32 } from '../../kinds/values/stable-hash.ts';
 import type { ObjectView } from '../objects.ts';
@@ -41,7 +42,7 @@ export const podDescriptionSchema = z.object({
   labels: labelsSchema.optional(),
   /** Set for a pod whose labels are not disclosed, so that rules that deny can still apply to it. */
   isForeignPod: z.literal(true).optional(),
-  /** The ports that the pod's containers declare. */
+  /** The ports that the pod's containers declare, and those on which its machine has seen it listen. */
   declared: portsSchema,
 });
 export type PodDescription = z.infer<typeof podDescriptionSchema>;
@@ -99,16 +100,18 @@ export function serviceRecordOf(
 const validPorts = (ports: readonly unknown[]): ReportedPort[] =>
   ports.flatMap((port) => portSchema.safeParse(port).data ?? []).slice(0, PORTS_LIMIT);
 
-export function describePod({ metadata, spec }: Stored<'Pod'>): PodDescription {
-  const declared = validPorts(
-    lastingContainers(spec).flatMap(({ ports = [] }) =>
-      ports.map(({ name = '', protocol = 'TCP', containerPort: port }) => ({
-        name,
-        protocol,
-        port,
-      })),
-    ),
+export function describePod(pod: Stored<'Pod'>): PodDescription {
+  const { metadata, spec } = pod;
+  const written = lastingContainers(spec).flatMap(({ ports = [] }) =>
+    ports.map(({ name = '', protocol = 'TCP', containerPort: port }) => ({ name, protocol, port })),
   );
+  const observed = listeningPortsOf(pod)
+    .filter(
+      ({ port, protocol }) =>
+        !written.some((one) => one.port === port && one.protocol === protocol),
+    )
+    .map(({ port, protocol }) => ({ name: '', protocol, port }));
+  const declared = validPorts([...written, ...observed]);
   const labels = labelsSchema.safeParse(metadata.labels ?? {}).data;
   if (spec?.hostNetwork === true) return { declared };
   return labels === undefined ? { isForeignPod: true, declared } : { labels, declared };

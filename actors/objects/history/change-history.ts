@@ -1,5 +1,6 @@
 // The change history of a namespace: which writes of users it has, what it says about each, and its limits. Pure.
 
+import { COMPOSE_PROJECT_LABEL } from '../../kinds/pod/compose-pod.ts';
 import { z } from 'zod';
 import { defineRecords } from '../../../consensus/index.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
@@ -113,7 +114,7 @@ export function changeOf(write: UserWrite, timeMs: number): RecordedChange | und
     action,
     kind,
     name,
-    project: labels['skein.dev/compose-project'],
+    project: labels[COMPOSE_PROJECT_LABEL],
     fields: fields.slice(0, FIELDS_LIMIT).map((one) => ({
       field: shortened(one.field),
       before: one.before && shortened(one.before),

@@ -20,6 +20,10 @@ import { createKernelServices } from '../../node/routing/services/kernel-service
 import { publishingSource } from '../../node/routing/services/machine-frontends.ts';
 import { isProxiedByOthers } from '../../node/routing/services/proxied-services.ts';
 import { routedVirtualIps } from '../../node/routing/services/virtual-ip-routes.ts';
+import { listeningPortsActor } from '../../node/routing/federation/listening-ports-actor.ts';
+import { podHere } from '../../node/routing/policies/policy-evaluator.ts';
+import { isComposePod } from '../../kinds/pod/compose-pod.ts';
+import { podAtAddress } from '../../objects/federation/local-endpoints.ts';
 import { createServiceRanges } from '../../objects/routing/added-ranges.ts';
 import { createPortWatch } from '../../objects/routing/port-watch.ts';
 import { dnsAddressOf, networkOf } from '../../objects/routing/zone-network.ts';
@@ -37,6 +41,7 @@ export function spawnRouting(
   { system, mesh, federation, store, objects }: OpenedParts,
   {
     addresses,
+    driver,
     listeners,
     nftables,
     podNetwork,
@@ -113,7 +118,13 @@ export function spawnRouting(
           remoteZones.holderOf,
           createRangeTest(networkOf(store.view).pods),
         );
+  const bareNamespaceOf = (client: string): string | undefined => {
+    const pod =
+      podHere(runningPods, client) ?? podAtAddress(objects.view, networkOf(store.view), client);
+    return pod && isComposePod(pod) ? pod.metadata.namespace : undefined;
+  };
   const names = {
+    bareNamespaceOf,
     view: { ...objects.view, remoteZones, virtualIpsOf },
     network,
     podRanges: () => networkOf(store.view).pods,
@@ -123,6 +134,11 @@ export function spawnRouting(
   };
   system.spawn('dns', dnsActor, names, supervision);
   if (nftables === undefined || podNetwork === undefined) return routing;
+  if (driver.listeningPorts !== undefined) {
+    const { isSpread } = remoteZones;
+    const observing = { node, objects, isSpread, readPorts: driver.listeningPorts };
+    system.spawn('listening-ports', listeningPortsActor, observing, supervision);
+  }
   // While a peer is down, other peers answer its pods' DNS queries at their addresses in the pod network.
   const address = dnsAddressOf(network);
   const relief = { node, address, podPaths: podNetwork.podPaths, rules: nftables.rules };

@@ -60,6 +60,8 @@ export interface PodCommand<Manifest extends object> extends Omit<
   readonly create: (pod: Manifest) => Promise<unknown>;
   readonly stdin: boolean;
   readonly tty: boolean;
+  /** Work in the running container before and after the command. The command then cannot be the first process. */
+  readonly around?: ((execute: () => Promise<number>) => Promise<number>) | undefined;
 }
 
 /** The pods to try in turn, until the idle process of one starts. */
@@ -210,8 +212,10 @@ export async function runPodCommand<Manifest extends object>(
     try {
       if (await awaitIdle(context, pod)) {
         const argv = await fetchArgv(client, pod, container);
-        if (argv !== undefined && argv[0] !== S6_INIT)
-          return await execute(context, pod, argv, request);
+        if (argv !== undefined && argv[0] !== S6_INIT) {
+          const run = (): Promise<number> => execute(context, pod, argv, request);
+          return await (request.around?.(run) ?? run());
+        }
         obstacle =
           argv === undefined
             ? "the cluster does not tell the image's entrypoint (see `skein upgrade`)"
@@ -229,7 +233,7 @@ export async function runPodCommand<Manifest extends object>(
   }
   const problem = `${obstacle ?? 'no shell starts in the container'}, so the output may be incomplete or changed, and input needs -i`;
   const remedy = 'name the program itself, or use exec';
-  if ([terminal.input, terminal.outStream].some(isRegularFile))
+  if (request.around !== undefined || [terminal.input, terminal.outStream].some(isRegularFile))
     throw refused(`Nothing was run: ${problem}. To write or read a file, ${remedy}.`);
   terminal.err(`Warning: ${problem}. Do not use it for a dump: ${remedy}.\n`);
   return undefined;

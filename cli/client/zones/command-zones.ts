@@ -11,6 +11,8 @@ export type ZoneMode = 'spread' | 'merged' | 'own' | 'each' | 'in-turn';
 
 const COMMANDS: Readonly<Record<ZoneMode, readonly string[]>> = {
   spread: [
+    'compose build',
+    'compose cp',
     'compose down',
     'compose exec',
     'compose logs',

@@ -1,18 +1,33 @@
 // `skein compose exec` and `run`: a command in a service's container, or in a new one like it.
 
-import { selectionFlags, unneeded, inProject } from '../service-flags.ts';
+import { Readable } from 'node:stream';
+import { selectionFlags, unneeded, inProject, type InProject } from '../service-flags.ts';
 import { pairOf } from '../../objects/create/maker-flags.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import type { FlagDefinitions } from '../../shell/flags.ts';
-import { podsOf, podState } from '../service-pods.ts';
+import { runningPods } from '../service-pods.ts';
 import { execInPod } from '../../workloads/pod-exec.ts';
-import { runOneOff } from '../one-off-run.ts';
+import { timeoutFlag, timeoutOf } from '../deploy-flags.ts';
+import { wrappedCommand } from '../exec-wrapper.ts';
+import { runOneOff, type OneOffRun } from '../one-off-run.ts';
+import { projectOf } from '../project-flags.ts';
+import { withMounts, withService } from '../run-overrides.ts';
+import { inStartOrder } from '../translate/translate.ts';
 
-const terminalFlags: FlagDefinitions = {
-  'no-tty': { short: 'T', help: 'allocate no terminal' },
+const processFlags: FlagDefinitions = {
+  'no-tty': { short: 'T', aliases: ['no-TTY'], help: 'allocate no terminal' },
   interactive: unneeded('i'),
   tty: unneeded('t'),
+  env: {
+    short: 'e',
+    value: 'KEY[=VALUE]',
+    repeatable: true,
+    help: 'an environment variable; without a value, that of your shell',
+  },
+  user: { short: 'u', value: 'USER[:GROUP]', help: 'the user, by name or number' },
+  workdir: { short: 'w', value: 'DIR', help: 'the working directory' },
+  detach: { short: 'd', help: 'leave the command running in the background' },
 };
 
 function onlyService({ args }: Invocation): string {
@@ -21,7 +36,14 @@ function onlyService({ args }: Invocation): string {
 }
 
 const wantsTerminal = ({ args, terminal }: Invocation): boolean =>
-  terminal.isInteractive && args.isSet('no-tty') !== true;
+  terminal.isInteractive && args.isSet('no-tty') !== true && args.isSet('detach') !== true;
+
+const environmentOf = ({ args, project }: InProject): OneOffRun['environment'] =>
+  args.texts('env').flatMap((text) => {
+    if (text.includes('=')) return [pairOf(text, 'env')];
+    const value = project.environment[text];
+    return value === undefined ? [] : [[text, value] as const];
+  });
 
 const exec: Command = {
   name: 'compose exec',
@@ -29,65 +51,132 @@ const exec: Command = {
   usage: 'SERVICE COMMAND…',
   flags: {
     ...selectionFlags,
-    ...terminalFlags,
+    ...processFlags,
     index: { value: 'N', help: 'which replica, in the order of `ps` (default: 1)' },
   },
   asksPeer: true,
-  examples: ['skein compose exec db psql -U postgres'],
+  examples: [
+    'skein compose exec db psql -U postgres',
+    'skein compose exec -u www-data app php occ status',
+  ],
   run: inProject(async (invocation) => {
     const { args, terminal, objects } = invocation;
     const key = onlyService(invocation);
     if (args.rest.length === 0) throw wrongUsage('Specify a command.');
-    const index = args.count('index') ?? 1;
-    const running = (await podsOf(objects, key)).filter((pod) =>
-      podState(pod).startsWith('running'),
-    );
-    const pod = running[index - 1];
-    if (running.length === 0)
-      throw refused(`${key} is not running: \`skein compose ps\` shows its state.`);
-    if (pod === undefined)
-      throw refused(`${key} has no replica ${index}: use --index 1 to ${running.length}.`);
+    const [pod] = await runningPods(objects, key, args.count('index') ?? 1);
+    const isDetached = args.isSet('detach') === true;
+    const settings = {
+      user: args.text('user'),
+      workingDir: args.text('workdir'),
+      environment: environmentOf(invocation),
+      isDetached,
+    };
     return execInPod(await invocation.session(), terminal, {
-      target: pod.metadata!.name!,
-      argv: args.rest,
-      stdin: true,
+      target: pod!.metadata!.name!,
+      argv: wrappedCommand(args.rest, settings),
+      stdin: !isDetached && args.isSet('interactive') !== false,
       tty: wantsTerminal(invocation),
     });
   }),
 };
 
+function runOf(invocation: InProject, key: string): OneOffRun {
+  const { args, terminal } = invocation;
+  const user = args.text('user');
+  const asUser = withService(invocation.project, key, user === undefined ? {} : { user });
+  const { project, folders } = withMounts(terminal, asUser, key, args.texts('volume'));
+  const isDetached = args.isSet('detach') === true;
+  if (isDetached && folders.length > 0)
+    throw wrongUsage(
+      'A folder of this computer is copied back when the command ends, so --detach cannot be used with it.',
+    );
+  const tty = wantsTerminal(invocation);
+  return {
+    project,
+    key,
+    folders,
+    isDetached,
+    name: args.text('name'),
+    labels: Object.fromEntries(args.texts('label').map((text) => pairOf(text, 'label'))),
+    entrypoint: args.text('entrypoint'),
+    command: args.rest,
+    environment: environmentOf(invocation),
+    workingDir: args.text('workdir'),
+    stdin: tty || args.isSet('interactive') === true,
+    tty,
+    startsDependencies: args.isSet('no-deps') !== true,
+    builds: args.isSet('build') === true,
+    timeoutMs: timeoutOf(invocation),
+  };
+}
+
+/** Runs the jobs that this one depends on, and throws if one of them fails. */
+async function runEarlierJobs(invocation: InProject, wanted: OneOffRun): Promise<void> {
+  const { objects, project } = invocation;
+  const { services } = project.model;
+  const terminal = {
+    ...invocation.terminal,
+    input: Readable.from([]),
+    outStream: invocation.terminal.errStream,
+  };
+  const plain = {
+    command: [],
+    environment: [],
+    folders: [],
+    entrypoint: undefined,
+    workingDir: undefined,
+    name: undefined,
+    stdin: false,
+    tty: false,
+    isDetached: false,
+  };
+  for (const key of inStartOrder(project.model)) {
+    if (key === wanted.key || services[key]!.triggers === undefined) continue;
+    const exitCode = await runOneOff(
+      await invocation.session(),
+      { objects, terminal },
+      { ...wanted, ...plain, project: projectOf(invocation, [key]), key },
+    );
+    if (exitCode !== 0)
+      throw refused(`${wanted.key} was not run: the job ${key} exited with ${exitCode}.`);
+  }
+}
+
 const run: Command = {
   name: 'compose run',
-  summary: "Run a command once, with a service's image, variables, secrets and volumes",
+  summary: "Run a job, or a command with a service's image, variables, secrets and volumes",
   usage: 'SERVICE [COMMAND…]',
   flags: {
     ...selectionFlags,
-    ...terminalFlags,
-    env: { short: 'e', value: 'KEY=VALUE', repeatable: true, help: 'an environment variable' },
+    ...processFlags,
     entrypoint: { value: 'PROGRAM', help: "replace the image's entrypoint" },
-    workdir: { short: 'w', value: 'DIR', help: 'the working directory' },
+    volume: {
+      short: 'v',
+      value: 'SOURCE:PATH',
+      repeatable: true,
+      help: 'mount a volume, or a folder that is copied there and back',
+    },
+    name: { value: 'NAME', help: 'the name of the pod' },
+    label: { short: 'l', value: 'KEY=VALUE', repeatable: true, help: 'an annotation of the pod' },
+    build: { help: "build the service's image first" },
+    'no-deps': { help: 'start no dependency that is not deployed yet' },
+    timeout: timeoutFlag,
     rm: unneeded(),
-    'no-deps': unneeded(),
+    'quiet-pull': unneeded(),
   },
   asksPeer: true,
-  examples: ['skein compose run --rm web ./manage.py migrate'],
+  examples: [
+    'skein compose run --rm web ./manage.py migrate',
+    'skein compose run -v ./out:/out db pg_dump -h db -f /out/dump.sql',
+  ],
   run: inProject(async (invocation) => {
-    const { args, terminal, objects, project } = invocation;
-    const tty = wantsTerminal(invocation);
-    return runOneOff(
-      await invocation.session(),
-      { objects, terminal },
-      {
-        project,
-        key: onlyService(invocation),
-        entrypoint: args.text('entrypoint'),
-        command: args.rest,
-        environment: args.texts('env').map((text) => pairOf(text, 'env')),
-        workingDir: args.text('workdir'),
-        stdin: tty || args.isSet('interactive') === true,
-        tty,
-      },
-    );
+    const { terminal, objects, project } = invocation;
+    const key = onlyService(invocation);
+    if (project.model.services[key]!.triggers?.manual === false)
+      throw refused(`The job ${key} has \`manual: false\`, so it runs only on its schedule.`);
+    const wanted = runOf(invocation, key);
+    if (wanted.startsDependencies) await runEarlierJobs(invocation, wanted);
+    return runOneOff(await invocation.session(), { objects, terminal }, wanted);
   }),
 };
 

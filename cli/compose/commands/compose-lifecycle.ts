@@ -32,7 +32,11 @@ const serviceCommand = (
     const inferredFrom = args.text('project-name') === undefined ? project : undefined;
     return withWorkloads({ objects, terminal }, inferredFrom, async (context, workloads) => {
       for (const key of verb === 'stop' ? keys.toReversed() : keys) {
-        const workload = workloads.find((deployed) => serviceNameOf(deployed) === objectName(key));
+        // A job has a CronJob for each schedule.
+        const [workload, ...further] = workloads.filter(
+          (deployed) => serviceNameOf(deployed) === objectName(key),
+        );
+        for (const other of further) await work(invocation, { context, key, workload: other });
         if (workload?.spec?.replicas === 0 && !isStopped(workload))
           terminal.out(`${key} is scaled to 0 replicas\n`);
         else if (workload !== undefined)

@@ -10,6 +10,7 @@ import { draftOf } from '../deploy/translation.ts';
 import { timeoutOf, registryAuthFlag, timeoutFlag } from '../deploy-flags.ts';
 import { pullServices } from '../deploy/pulling.ts';
 import { rollBackProject } from '../deploy/rollback-project.ts';
+import { imagesText } from '../deploy/version-text.ts';
 import { versionsOf } from '../deploy/versions.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
@@ -43,18 +44,21 @@ const pull: Command = {
 
 const history: Command = {
   name: 'compose history',
-  summary: 'List the last versions of the project',
+  summary: 'List the last versions of the project, with their commits and images',
   usage: '',
   flags: projectFlags,
   asksPeer: true,
   run: inProject(async ({ args, objects, terminal }) => {
     expectNoArguments(args, 'A version is of the whole project.');
-    const rows = (await versionsOf(objects)).map(({ number, deployedAt, summary }) => [
-      String(number),
-      agoText(deployedAt, objects.client.clock.wallMs()),
-      summary,
+    const versions = await versionsOf(objects);
+    const rows = versions.map((version, index) => [
+      String(version.number),
+      agoText(version.deployedAt, objects.client.clock.wallMs()),
+      version.summary,
+      version.commit ?? '-',
+      imagesText(version, versions[index - 1]),
     ]);
-    terminal.out(formatTable([['VERSION', 'AGE', 'CHANGES'], ...rows]));
+    terminal.out(formatTable([['VERSION', 'AGE', 'CHANGES', 'COMMIT', 'NEW IMAGES'], ...rows]));
   }),
 };
 

@@ -1,66 +1,16 @@
-// `skein compose ps`, `logs` and `config`: show the project in this folder.
+// `skein compose logs` and `config`: show the project in this folder.
 
-import { selectionFlags, unneeded, inProject } from '../service-flags.ts';
-import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { serviceNameOf } from '../deploy/plan.ts';
-import { projectOf } from '../project-flags.ts';
+import { selectionFlags, inProject } from '../service-flags.ts';
+import { unfoldJobs } from '../read/jobs.ts';
+import { writtenProjectOf } from '../project-flags.ts';
 import { objectName, PROJECT_LABEL, SERVICE_LABEL } from '../translate/names.ts';
 import { formatValue } from '../../output/object-output.ts';
-import { formatTable, visible } from '../../output/table.ts';
+import { visible } from '../../output/table.ts';
 import type { Command } from '../../shell/command.ts';
-import { agoText } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import { podsOf, podState } from '../service-pods.ts';
 import { printFound } from '../../workloads/logs/print-logs.ts';
 import type { LogOptions } from '../../workloads/logs/requested-logs.ts';
 import { followLogs } from '../../workloads/logs/follow-logs.ts';
-
-export const composePsCommand: Command = {
-  name: 'compose ps',
-  summary: 'List the pods of the project, by service',
-  usage: '[SERVICE…]',
-  flags: {
-    ...selectionFlags,
-    all: unneeded('a'),
-    quiet: { short: 'q', help: 'only the names of the pods' },
-  },
-  asksPeer: true,
-  run: inProject(async (invocation) => {
-    const { args, terminal, objects, project } = invocation;
-    // A rollback may bring back a service that the file no longer has.
-    const known = [...invocation.keys, ...project.inactiveServices].map(objectName);
-    const deployed = args.positionals.length > 0 ? [] : await objects.list('Deployment');
-    const keys = [
-      ...invocation.keys,
-      ...deployed.map(serviceNameOf).filter((name) => !known.includes(name)),
-    ];
-    const pods = await Promise.all(keys.map((key) => podsOf(objects, key)));
-    if (args.isSet('quiet') === true)
-      return terminal.out(
-        pods
-          .flat()
-          .map(({ metadata }) => `${metadata!.name}\n`)
-          .join(''),
-      );
-    const rowOf = (key: string, pod: Pod): readonly string[] => [
-      key,
-      podState(pod),
-      String(pod.status?.containerStatuses?.[0]?.restartCount ?? 0),
-      agoText(pod.metadata!.creationTimestamp, objects.client.clock.wallMs()),
-      pod.spec!.nodeName ?? '',
-      pod.metadata!.name!,
-      pod.spec!.containers[0]!.image!.replace(/(@sha256:.{12}).*/, '$1'),
-    ];
-    const rows = keys.flatMap((key, index) =>
-      pods[index]!.length === 0
-        ? [[key, 'not running']]
-        : pods[index]!.map((pod) => rowOf(key, pod)),
-    );
-    terminal.out(
-      formatTable([['SERVICE', 'STATE', 'RESTARTS', 'AGE', 'MACHINE', 'POD', 'IMAGE'], ...rows]),
-    );
-  }),
-};
 
 export const composeLogsCommand: Command = {
   name: 'compose logs',
@@ -114,7 +64,8 @@ export const composeConfigCommand: Command = {
     const format = args.text('format') ?? 'yaml';
     if (format !== 'yaml' && format !== 'json')
       throw wrongUsage(`--format ${format} is not yaml or json.`);
-    const { model, warnings } = projectOf(invocation);
+    const { model: folded, warnings } = writtenProjectOf(invocation);
+    const model = unfoldJobs(folded);
     for (const warning of warnings) terminal.err(`Warning: ${visible(warning)}\n`);
     if (args.isSet('quiet') === true) return;
     const names = Object.keys(model.services).map((key) => `${key}\n`);

@@ -19,19 +19,15 @@ import {
   projectManifests,
 } from '../deploy/deploy-project.ts';
 import { draftOf } from '../deploy/translation.ts';
-import { registryAuthFlag, timeoutFlag, timeoutOf } from '../deploy-flags.ts';
+import { builderFlag, registryAuthFlag, timeoutFlag, timeoutOf } from '../deploy-flags.ts';
 import { undeployProject } from '../deploy/undeploy-project.ts';
 import { unneeded } from '../service-flags.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const PULL_POLICIES = ['always', 'missing', 'never'];
 
-async function printManifests(invocation: Invocation, format: string): Promise<void> {
-  const { args, terminal } = invocation;
-  if (format !== 'yaml' && format !== 'json')
-    throw wrongUsage(`-o ${format} is not a format: use yaml or json.`);
-  if (args.isSet('dry-run') !== true)
-    throw wrongUsage('-o prints the manifests, and needs --dry-run.');
+async function printManifests(invocation: Invocation, format: 'yaml' | 'json'): Promise<void> {
+  const { terminal } = invocation;
   const project = projectOf(invocation);
   const namespace = projectNamespace(invocation, project.model);
   const objects = await projectManifests(terminal, project, namespace, () =>
@@ -51,9 +47,21 @@ async function printManifests(invocation: Invocation, format: string): Promise<v
 }
 
 async function deploy(invocation: Invocation, prefersBuild: boolean): Promise<void> {
-  const { args, terminal } = invocation;
+  const { args } = invocation;
   const format = args.text('output');
-  if (format !== undefined) return printManifests(invocation, format);
+  if (format !== undefined && format !== 'yaml' && format !== 'json')
+    throw wrongUsage(`-o ${format} is not a format: use yaml or json.`);
+  if (format !== undefined && args.isSet('dry-run') === true)
+    return printManifests(invocation, format);
+  // Someone who has forgotten --dry-run expects manifests, and no deployment.
+  if (format === 'yaml')
+    throw wrongUsage(
+      '-o yaml prints the manifests, and needs --dry-run. For the result of a deployment, use -o json.',
+    );
+  const terminal =
+    format === undefined
+      ? invocation.terminal
+      : { ...invocation.terminal, out: invocation.terminal.err };
   const project = projectOf(invocation);
   const timeoutMs = timeoutOf(invocation);
   const policy = args.text('pull');
@@ -71,10 +79,13 @@ async function deploy(invocation: Invocation, prefersBuild: boolean): Promise<vo
     recreates: args.isSet('force-recreate') === true,
     deletesVolumes: args.isSet('delete-volumes') === true,
     removesOrphans: args.isSet('remove-orphans') === true,
+    allowsEmptyVolumes:
+      args.isSet('empty-volumes') === true || args.isSet('delete-volumes') === true,
   };
   const context = { objects: await connectProject(invocation, project.model), terminal };
   if (args.isSet('dry-run') === true) return previewDeployment(context, options);
-  await deployProject(await invocation.session(), context, options);
+  const result = await deployProject(await invocation.session(), context, options);
+  if (format !== undefined) invocation.terminal.out(formatValue(result, format));
 }
 
 async function undeploy(invocation: Invocation, deletesVolumes: boolean): Promise<void> {
@@ -111,10 +122,7 @@ const deployCommand: Command = {
   flags: {
     ...projectFlags,
     profile: { value: 'NAME', repeatable: true, help: 'also deploy the services of this profile' },
-    builder: {
-      value: 'PROGRAM',
-      help: 'docker, podman or buildah (default: the first that works)',
-    },
+    builder: builderFlag,
     pull: { value: 'POLICY', help: 'always, missing or never, in place of `pull_policy`' },
     'with-registry-auth': registryAuthFlag,
     'force-recreate': { help: 'also restart unchanged services, and run one-shot services again' },
@@ -122,12 +130,15 @@ const deployCommand: Command = {
     'delete-volumes': {
       help: 'delete the volumes that the file no longer has; their data goes to the trash',
     },
+    'empty-volumes': {
+      help: 'let a new, empty volume take the place of one with data, without asking',
+    },
     'remove-orphans': { help: 'remove the services that the file no longer has, without asking' },
     'dry-run': { help: 'show the plan, and build and change nothing' },
     output: {
       short: 'o',
       value: 'FORMAT',
-      help: 'with --dry-run, print the manifests as yaml or json',
+      help: 'json for the result; with --dry-run, yaml or json for the manifests',
     },
   },
   asksPeer: true,

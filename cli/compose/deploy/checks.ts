@@ -7,8 +7,10 @@ import { isForbidden, refused } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { Application } from '../translate/context.ts';
 import { objectName, PROJECT_LABEL } from '../translate/names.ts';
+import { restrictionsOf, urlsOfIngress } from '../translate/ingresses.ts';
+import { idOf } from '../translate/translate.ts';
 import { addedServices, removedServices, type Plan, serviceNameOf } from './plan.ts';
-import type { ProjectObjects } from './project-objects.ts';
+import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
 import type { ComposeProject } from '../project.ts';
 import type { ProjectLock } from './project-lock.ts';
 
@@ -60,6 +62,28 @@ export async function confirmProject(
   const facts = `Project ${project} was deployed from ${visible(origin)}, and has services that these files lack: ${others.join(', ')}.`;
   if (terminal.isInteractive) return confirm(terminal, `${facts} Type yes to continue: `);
   throw refused(`${facts} Nothing was changed. If you mean that project, add -p ${project}.`);
+}
+
+/** Warns of each URL that loses its password or its allow list. Throws if that was set by hand, which the file cannot know. */
+export function checkRestrictions(
+  { live }: Plan,
+  { services, namespace }: Application,
+  terminal: Terminal,
+): void {
+  const wanted = services.flatMap(({ routes }) => routes).filter(({ kind }) => kind === 'Ingress');
+  for (const old of [...live.values()].filter(({ kind }) => kind === 'Ingress')) {
+    const applied = restrictionsOf(lastAppliedOf(old) ?? old);
+    for (const url of urlsOfIngress(old)) {
+      const next = wanted.find((ingress) => urlsOfIngress(ingress).includes(url));
+      if (next === undefined || restrictionsOf(next).length > 0) continue;
+      if (applied.length > 0)
+        terminal.err(`Warning: ${url} becomes open to everyone (before: ${applied.join(', ')}).\n`);
+      else if (idOf(next) !== idOf(old) && restrictionsOf(old).length > 0)
+        throw refused(
+          `${url} would lose the protection that was added to the Ingress ${namespace}/${old.metadata.name}. Nothing was changed. Set x-skein.password or x-skein.allow for it, or first remove those annotations.`,
+        );
+    }
+  }
 }
 
 const pathsOf = ({ spec }: Ingress): readonly string[] =>

@@ -5,7 +5,7 @@
 import { confirmRemoval } from './checks.ts';
 import { carryOut, showPlan, type PlanRequest, ensureNamespace } from './deployment.ts';
 import { builtServices } from './images.ts';
-import { readKnownImages } from './known-images.ts';
+import { forgetBuilds, readKnownImages } from './known-images.ts';
 import {
   prepareImages,
   pulledServices,
@@ -14,7 +14,10 @@ import {
 } from './project-images.ts';
 import { withProjectLock } from './project-lock.ts';
 import type { ProjectObjects, ProjectContext } from './project-objects.ts';
-import { printSummary } from './summary.ts';
+import { printSummary, type ServiceResult } from './summary.ts';
+import { commitOf } from './version-text.ts';
+import { readVersions } from './versions.ts';
+import { confirmEmptyVolumes, replacedVolumes } from './volume-changes.ts';
 import type { ComposeProject } from '../project.ts';
 import type { Application, KubeObject } from '../translate/context.ts';
 import { manifestsOf } from '../translate/translate.ts';
@@ -22,7 +25,7 @@ import { isForbidden, refused } from '../../shell/failure.ts';
 import { printSpread, spreadNamespace } from '../../zones/spreading.ts';
 import { type PullOptions, withResolution } from './pulling.ts';
 import type { Terminal } from '../../shell/terminal.ts';
-import { checked, draftOf, translatorFor } from './translation.ts';
+import { checked, clusterTranslator, draftOf, translatorFor } from './translation.ts';
 import type { Session } from '../../client/session.ts';
 import { finishProtection, prepareProtection } from './protection.ts';
 
@@ -34,9 +37,28 @@ export interface DeployOptions extends PullOptions, Pick<ImageOptions, 'prefersB
   readonly deletesVolumes: boolean;
   /** Removes the services that the file no longer has, without asking. */
   readonly removesOrphans: boolean;
+  /** Lets a new volume take the place of one with data, without asking. */
+  readonly allowsEmptyVolumes: boolean;
 }
 
-async function spreadProject(
+export interface DeployResult {
+  readonly project: string;
+  readonly namespace: string;
+  /** The number in `compose history`. */
+  readonly version: number | undefined;
+  readonly commit: string | undefined;
+  /** The lines of the plan. */
+  readonly changes: readonly string[];
+  readonly services: readonly ServiceResult[];
+  readonly warnings: readonly string[];
+}
+
+const recreatedBy = ({ recreates, named, project }: DeployOptions): readonly string[] =>
+  Object.keys(project.model.services).filter(
+    (key) => recreates && (named.length === 0 || named.includes(key)),
+  );
+
+export async function spreadProject(
   { objects, terminal }: ProjectContext,
   app: Application,
 ): Promise<void> {
@@ -95,9 +117,13 @@ export async function previewDeployment(
   options: DeployOptions,
 ): Promise<void> {
   const { project, images } = await recordedImages(objects, options.project, options.prefersBuild);
-  const translate = translatorFor(objects.namespace, await objects.owned());
+  const translate = await clusterTranslator({ objects, terminal }, project, recreatedBy(options));
   const app = checked(terminal, translate({ project, images }));
-  await showPlan(objects, app, planRequestOf(options, app), terminal);
+  const { plan } = await showPlan(objects, app, planRequestOf(options, app), terminal);
+  for (const { service, path, claim, former } of replacedVolumes(app, plan))
+    terminal.err(
+      `Warning: ${service} would get the new, empty volume ${claim} at ${path}, and not its data in volume ${former}.\n`,
+    );
   const built = builtServices(project);
   const unknown = pulledServices(project).filter((key) => !images.has(key));
   if (built.length > 0)
@@ -111,25 +137,26 @@ export async function previewDeployment(
 }
 
 /** The services' lines of a plan as one line. */
-const summaryOf = (plan: string): string =>
+export const summaryOf = (plan: string): string =>
   plan
     .trim()
     .replaceAll(/ +/g, ' ')
     .replaceAll(/; .*/g, '')
     .split('\n')
-    .filter((line) => !/^(copy|upload|mount|\w+ volume) /.test(line))
+    .filter((line) => !/^(copy|upload|mount|omit|\w+ volume) /.test(line))
     .join('; ');
 
 export async function deployProject(
   session: Session,
   { objects: unlocked, terminal }: ProjectContext,
   options: DeployOptions,
-): Promise<void> {
+): Promise<DeployResult> {
   const { project, draft, prefersBuild, builder, timeoutMs } = options;
   await ensureNamespace(unlocked, draft);
   // The lock covers the build, because the end of another deployment unloads the images that nothing uses yet.
-  await withProjectLock(unlocked, terminal, async ({ objects, origin, setOrigin }) => {
-    const translate = translatorFor(objects.namespace, await objects.owned());
+  const commit = await commitOf(project.directory);
+  return withProjectLock(unlocked, terminal, async ({ objects, origin, setOrigin }) => {
+    const translate = await clusterTranslator({ objects, terminal }, project, recreatedBy(options));
     const resolved = await withResolution({ objects, terminal }, options, (resolution) =>
       prepareImages(resolution, { prefersBuild, builder, translate }),
     );
@@ -144,12 +171,29 @@ export async function deployProject(
     );
     const { directory } = project;
     if (!options.removesOrphans) await confirmRemoval(plan, app, { origin, directory }, terminal);
+    if (!options.allowsEmptyVolumes)
+      await confirmEmptyVolumes(replacedVolumes(app, plan), terminal);
     const rollout = { objects, app, plan, reruns, terminal, timeoutMs };
     // A deployment from another folder that fails has replaced nothing, so a second attempt is checked again.
     setOrigin(origin ?? directory);
-    await carryOut(rollout, await readKnownImages(objects), summaryOf(text));
+    await forgetBuilds(
+      objects,
+      app.services.map(({ key }) => key),
+    );
+    await carryOut(rollout, await readKnownImages(objects), { summary: summaryOf(text), commit });
     setOrigin(directory);
-    await printSummary(rollout);
+    const services = await printSummary(rollout);
     await finishProtection(session, { objects, terminal }, app, timeoutMs);
+    const version = (await readVersions(objects)).at(-1)?.number;
+    const changes = text.split('\n').flatMap((line) => line.replace(/ +/, ' ') || []);
+    return {
+      project: app.project,
+      namespace: app.namespace,
+      version,
+      commit,
+      changes,
+      services,
+      warnings: app.warnings,
+    };
   });
 }

@@ -6,7 +6,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { asFailure, isForbidden, alreadyExists } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { Application } from '../translate/context.ts';
-import { checkHosts } from './checks.ts';
+import { checkHosts, checkRestrictions } from './checks.ts';
 import type { KnownImages } from './known-images.ts';
 import { claimText, isChanged, planDeployment, planText, type Plan } from './plan.ts';
 import { checkPorts } from './port-check.ts';
@@ -15,7 +15,7 @@ import { removeObsolete } from './removal.ts';
 import { rerunServices } from './reruns.ts';
 import { rollOut } from './rollout.ts';
 import type { Rollout } from './rollout-state.ts';
-import { recordVersion } from './versions.ts';
+import { recordVersion, type VersionOrigin } from './versions.ts';
 import { manifestsOf, objectsOfService } from '../translate/translate.ts';
 
 /** A user whose role is bound in the namespace may not read the Namespace itself. */
@@ -62,6 +62,7 @@ export async function showPlan(
     terminal.err(
       `The file no longer has ${claimText(claim)}. It stays until you deploy with --delete-volumes.\n`,
     );
+  checkRestrictions(plan, app, terminal);
   await checkHosts(objects, app);
   await checkPorts(objects, app, plan);
   return { plan, reruns, text };
@@ -81,17 +82,17 @@ async function confirmUnchanged({ objects, app, plan }: Rollout): Promise<void> 
   if (placement !== undefined) for (const object of unchanged) await objects.patch(object, {});
 }
 
-/** Throws if a service fails. `summary` describes the version in the project's history. */
+/** Throws if a service fails. `origin` describes the version in the project's history. */
 export async function carryOut(
   rollout: Rollout,
   images: KnownImages,
-  summary: string,
+  origin: VersionOrigin,
 ): Promise<void> {
   const { objects, app, plan, terminal } = rollout;
   await confirmUnchanged(rollout);
   await rollOut(rollout);
   // A quota may allow no further ConfigMap.
-  await recordVersion(objects, app, images, summary).catch((error: unknown) => {
+  await recordVersion(objects, app, images, origin).catch((error: unknown) => {
     terminal.err(
       `Warning: this version is missing from \`skein compose history\`: ${asFailure(error).message}\n`,
     );

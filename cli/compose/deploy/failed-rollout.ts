@@ -1,11 +1,10 @@
 // Returns the services of a failed deployment to what ran before.
 
-import type { DeploymentStatus } from 'kubernetes-types/apps/v1.d.ts';
 import type { AppService, KubeObject } from '../translate/context.ts';
 import { idOf } from '../translate/translate.ts';
 import { revisionOf, templateOf, writesData } from '../translate/workload.ts';
 import { isChanged, isUpload, serviceNameOf } from './plan.ts';
-import { isComplete } from './progress.ts';
+import { hasRolledOut, isComplete } from './progress.ts';
 import { lastAppliedOf } from './project-objects.ts';
 import { endWorkload, handoversOf, predecessorsOf } from './volume-handover.ts';
 import { cleanUp } from '../../client/waiting.ts';
@@ -16,12 +15,6 @@ import { readVersions } from './versions.ts';
 const ROLLBACK_TIMEOUT_MS = 60_000;
 
 type Restored = Pick<AppService, 'key' | 'workload'>;
-
-/** Whether all pods of the workload's present template have been available. */
-const hasRolledOut = ({ status }: KubeObject): boolean =>
-  ((status as DeploymentStatus | undefined)?.conditions ?? []).some(
-    ({ reason }) => reason === 'NewReplicaSetAvailable',
-  );
 
 /**
  * The service in the project's last version, if an unfinished deployment has changed it since. Its live objects are
@@ -91,7 +84,8 @@ export async function rollBack(rollout: Rollout, tracked: Tracked): Promise<read
       if (live === undefined) await objects.remove(object);
       if (live === undefined || applied === undefined) continue;
       // After `skein rollout undo`, the running template is not the one that was applied last.
-      const template = object === workload ? { template: templateOf(live) } : {};
+      const template =
+        object === workload && object.kind !== 'CronJob' ? { template: templateOf(live) } : {};
       await objects.apply({ ...applied, spec: { ...applied.spec, ...template } });
       if (object === workload) restored.unshift(service);
     }

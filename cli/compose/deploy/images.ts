@@ -86,7 +86,7 @@ export async function deployedBuilds(
 ): Promise<ReadonlyMap<string, string>> {
   const repository = repositoryOf(objects.namespace, model.name);
   const lists = await Promise.all(
-    ['Deployment', 'DaemonSet', 'Job'].map((kind) => objects.list(kind)),
+    ['Deployment', 'DaemonSet', 'Job', 'CronJob'].map((kind) => objects.list(kind)),
   );
   const containers = lists.flat().map((workload) => templateOf(workload).spec!.containers[0]!);
   return new Map(

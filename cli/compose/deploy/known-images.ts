@@ -43,3 +43,38 @@ export async function rememberImages(objects: ProjectObjects, added: KnownImages
   const entries = [...others, ...added].slice(-IMAGES_LIMIT);
   await writeRecord(objects, recordMetadata(objects, 'images'), Object.fromEntries(entries));
 }
+
+/** No image has a name with a space. */
+const PENDING = 'built for ';
+
+/** The images that `compose build` or `run` has built and no deployment has replaced, by the key of the service. */
+export async function readPendingBuilds(
+  objects: ProjectObjects,
+): Promise<ReadonlyMap<string, string>> {
+  const entries = [...(await readKnownImages(objects))].filter(([key]) => key.startsWith(PENDING));
+  return new Map(entries.map(([key, { name }]) => [key.slice(PENDING.length), name]));
+}
+
+export function rememberBuilds(
+  objects: ProjectObjects,
+  built: ReadonlyMap<string, ServiceImage>,
+): Promise<void> {
+  const resolvedAtMs = objects.client.clock.wallMs();
+  return rememberImages(
+    objects,
+    new Map([...built].map(([key, { name }]) => [PENDING + key, { name, resolvedAtMs }])),
+  );
+}
+
+/** Without `keys`, those of all services. */
+export async function forgetBuilds(
+  objects: ProjectObjects,
+  keys?: readonly string[],
+): Promise<void> {
+  const all = [...(await readKnownImages(objects))];
+  const remaining = all.filter(
+    ([key]) => !key.startsWith(PENDING) || keys?.includes(key.slice(PENDING.length)) === false,
+  );
+  if (remaining.length < all.length)
+    await writeRecord(objects, recordMetadata(objects, 'images'), Object.fromEntries(remaining));
+}

@@ -21,14 +21,16 @@ export function readOptionalFile(path: string): Uint8Array | undefined {
 function readTree(root: string): LocalContent {
   const type = statSync(root).isDirectory() ? 'directory' : 'file';
   const files: LocalFile[] = [];
+  const emptyFolders: string[] = [];
   const paths = [''];
   let bytes = 0;
   for (const path of paths) {
     const full = join(root, path);
     const stats = statSync(full);
     if (stats.isDirectory()) {
-      for (const name of readdirSync(full).sort())
-        paths.push(path === '' ? name : `${path}/${name}`);
+      const names = readdirSync(full).sort();
+      if (names.length === 0 && path !== '') emptyFolders.push(path);
+      for (const name of names) paths.push(path === '' ? name : `${path}/${name}`);
     } else if (!stats.isFile()) return { type: 'special' };
     else bytes += stats.size;
     if (bytes > UPLOAD_LIMIT.bytes || paths.length > UPLOAD_LIMIT.files + 1)
@@ -38,7 +40,7 @@ function readTree(root: string): LocalContent {
       files.push({ path: path || basename(root), bytes: readFileSync(full), isExecutable });
     }
   }
-  return { type, files };
+  return { type, files, ...(emptyFolders.length > 0 && { emptyFolders }) };
 }
 
 function isDirectory(path: string): boolean {

@@ -30,6 +30,8 @@ export interface Plan {
 export const serviceNameOf = ({ metadata }: KubeObject): string =>
   metadata.labels?.[SERVICE_LABEL] ?? '';
 export const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
+export const isWorkload = ({ kind }: KubeObject): boolean =>
+  ['Deployment', 'DaemonSet', 'Job', 'CronJob'].includes(kind);
 export const isUpload = ({ kind }: KubeObject): boolean =>
   kind === 'ConfigMap' || kind === 'Secret';
 
@@ -110,6 +112,7 @@ function aspectsOf(workload: KubeObject): Readonly<Record<string, unknown>> {
     // A rollback applies the template with the API's defaults.
     resources: resources ?? {},
     replicas: workload.spec?.replicas,
+    schedule: [workload.spec?.['schedule'], workload.spec?.['timeZone']],
   };
 }
 
@@ -132,7 +135,8 @@ function updateText(plan: Plan, service: AppService, gone: readonly KubeObject[]
   const changed = Object.keys(now).filter((key) => !isDeepStrictEqual(old[key], now[key]));
   const isReplaced = before !== undefined && revisionOf(before) !== revisionOf(workload);
   // Nothing else in the line would tell that the pods are replaced, as after an upgrade of Skein.
-  const isUnexplained = isReplaced && changed.every((key) => key === 'replicas');
+  const isUnexplained =
+    isReplaced && changed.every((key) => key === 'replicas') && workload.kind !== 'CronJob';
   const aspects = new Set([
     ...changed,
     ...(isUnexplained ? ['settings'] : []),
@@ -232,7 +236,7 @@ export function planText(
   const superseded = app.services
     .filter((service) => predecessorsOf(plan.live, service).length > 0)
     .map(({ key }) => ['stop', `${key}: before its new version starts`]);
-  return formatTable([
+  const rows = [
     ...volumes,
     ...bindRows(plan, app),
     ...stopped,
@@ -240,5 +244,10 @@ export function planText(
     ...services,
     ...removed,
     ...deleted,
+  ];
+  const leftOut = Object.entries(app.leftOut ?? {}).map(([key, reason]) => [
+    'omit',
+    `${key}: ${reason}`,
   ]);
+  return formatTable(rows.length === 0 ? [] : [...leftOut, ...rows]);
 }

@@ -25,6 +25,10 @@ function portsOf(route: Route): readonly string[] {
     : [];
 }
 
+/** A service that publishes port 443 has certificates of its own. */
+const hostLine = (service: Route): string =>
+  `\`x-skein: { host: NAME${portsOf(service).includes('443/TCP') ? ', tls: passthrough' : ''} }\``;
+
 /** The first conflict of a port that the project does not have yet. `others` are the routes of the whole cluster. */
 export function portConflict(
   app: Application,
@@ -57,9 +61,9 @@ export function portConflict(
           continue;
         const name = `${owner.kind} ${owner.metadata.namespace}/${owner.metadata.name}`;
         if (route.kind === 'Ingress')
-          return `${key} needs port ${port} for its host, but ${name} has it. Nothing was changed. Give that service an x-skein.host too, or another port.`;
+          return `${key} needs port ${port} for its host, but ${name} has it. Nothing was changed. Give that service ${hostLine(owner)}, or another port.`;
         const remedy = PROXY_PORTS.includes(port)
-          ? `Give ${key} an x-skein.host, so that they share it, or publish another port`
+          ? `To share it, give ${key} ${hostLine(route)}, or publish another port`
           : 'Publish another port';
         return `${key} cannot publish port ${port}: ${name} has it. Nothing was changed. ${remedy}.`;
       }

@@ -18,10 +18,14 @@ const FATAL =
 
 export type Progress =
   | { readonly state: 'pending' | 'started' | 'ready' }
-  | { readonly state: 'failed'; readonly reason: string };
+  | { readonly state: 'failed'; readonly reason: string; readonly isOverdue?: true };
 
 export const hasFailed = (workload: KubeObject): boolean =>
   workload.kind === 'Job' && hasCondition(workload, 'Failed');
+
+/** Whether all pods of the workload's present template have been available. */
+export const hasRolledOut = ({ status }: KubeObject): boolean =>
+  (status?.conditions ?? []).some(({ reason }) => reason === 'NewReplicaSetAvailable');
 
 const isRunning = ({ status }: Pod): boolean =>
   status?.containerStatuses?.[0]?.state?.running !== undefined;
@@ -57,6 +61,7 @@ const awaitsBuiltImage = ({ spec, status }: Pod): boolean =>
 
 export function isComplete(workload: KubeObject): boolean {
   const { kind, status, metadata } = workload;
+  if (kind === 'CronJob') return true;
   if (kind === 'Job') return hasCondition(workload, 'Complete');
   // A missed progress deadline may be that of the previous revision, and the deployment has its own timeout.
   const current = { ...workload, status: { ...status, conditions: [] } };
@@ -88,6 +93,7 @@ export function assessProgress(observation: Observation): Progress {
     return {
       state: 'failed',
       reason: `it is not healthy after ${Math.round(readyTimeoutMs / 1_000)} s`,
+      isOverdue: true,
     };
   return { state };
 }

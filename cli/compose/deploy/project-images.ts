@@ -10,7 +10,12 @@ import { namedAccounts, type ServiceImage } from '../translate/service-image.ts'
 import { lookUpAccounts } from './image-inspection.ts';
 import { resolveImages, type Resolution } from './image-resolution.ts';
 import { buildImages, builtServices, deployedBuilds, isBuiltImage } from './images.ts';
-import { readKnownImages, rememberImages, type KnownImage } from './known-images.ts';
+import {
+  readKnownImages,
+  readPendingBuilds,
+  rememberImages,
+  type KnownImage,
+} from './known-images.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { loginSecretName, storedLogins } from './registry-login.ts';
 
@@ -80,16 +85,18 @@ async function withLogins(objects: ProjectObjects, images: ServiceImages): Promi
   );
 }
 
-/** The images of the last deployment or pull. Builds and pulls nothing. */
+/** The images of the last deployment, build or pull. Builds and pulls nothing. */
 export async function recordedImages(
   objects: ProjectObjects,
   given: ComposeProject,
   prefersBuild: boolean,
 ): Promise<ProjectImages> {
-  const [record, builds] = await Promise.all([
+  const [record, deployed, pending] = await Promise.all([
     readKnownImages(objects),
     deployedBuilds(objects, given),
+    readPendingBuilds(objects),
   ]);
+  const builds = new Map([...deployed, ...pending]);
   const published = pulledFirst(given, builds, prefersBuild).filter((key) =>
     record.has(given.model.services[key]!.image!),
   );
@@ -107,7 +114,7 @@ export async function recordedImages(
 }
 
 /** Looks up the users and groups that the project names and that are not recorded yet, and records them. */
-async function addAccounts(
+export async function addAccounts(
   { objects, inTime }: Resolution,
   { project, images }: ProjectImages,
   translate: Translate,
@@ -135,7 +142,7 @@ export interface ImageOptions {
   readonly translate: Translate;
 }
 
-async function build(
+export async function buildProject(
   { objects, terminal, architectures }: Resolution,
   project: ComposeProject,
   wanted: string | undefined,
@@ -165,7 +172,7 @@ export async function prepareImages(
     given,
     tried.filter((key) => pulled.has(key)),
   );
-  const built = await build(resolution, project, builder);
+  const built = await buildProject(resolution, project, builder);
   const current = async (): Promise<ProjectImages> => {
     const record = await readKnownImages(objects);
     const images = Object.entries(project.model.services).flatMap(([key, service]) => {

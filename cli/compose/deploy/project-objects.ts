@@ -6,7 +6,7 @@ import { LAST_APPLIED } from '../../objects/apply/takeover.ts';
 import type { Client, Request } from '../../client/client.ts';
 import type { Resource } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
-import { alreadyExists, asFailure, CommandFailure } from '../../shell/failure.ts';
+import { alreadyExists, asFailure, CommandFailure, isForbidden } from '../../shell/failure.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { RECORD_LABEL, selectorOf } from '../translate/names.ts';
 import { throughOutage } from '../../client/waiting.ts';
@@ -22,6 +22,7 @@ const OWNED_KINDS = [
   'Service',
   'Deployment',
   'DaemonSet',
+  'CronJob',
   'Job',
   'NetworkPolicy',
   'ConfigMap',
@@ -85,7 +86,13 @@ export async function openProject(
   ): Promise<readonly T[]> => {
     const pairs = Object.entries({ ...selectorOf(project), ...labels });
     const labelSelector = pairs.map((pair) => pair.join('=')).join();
-    const items = await collection(kind).list({ query: { labelSelector } });
+    const items = await collection(kind)
+      .list({ query: { labelSelector } })
+      .catch((error: unknown) => {
+        // A role that was written for 0.4.0 need not allow CronJobs.
+        if (kind === 'CronJob' && isForbidden(error)) return [];
+        throw error;
+      });
     return items.map((item) => ({ ...item, kind }) as T);
   };
   return {

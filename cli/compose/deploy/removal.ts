@@ -5,13 +5,21 @@ import type { KubeObject } from '../translate/context.ts';
 import { objectName, PROJECT_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import { unloadUnusedImages } from './images.ts';
+import { readPendingBuilds } from './known-images.ts';
 import { isUpload, serviceNameOf } from './plan.ts';
 import type { ProjectObjects, ProjectContext } from './project-objects.ts';
 import { readVersions } from './versions.ts';
 import { waitOptionally } from './optional-wait.ts';
 
 /** The kinds with pod templates, including the earlier revisions that `skein rollout undo` returns to. */
-const TEMPLATE_KINDS = ['Deployment', 'ReplicaSet', 'DaemonSet', 'ControllerRevision', 'Job'];
+const TEMPLATE_KINDS = [
+  'Deployment',
+  'ReplicaSet',
+  'DaemonSet',
+  'ControllerRevision',
+  'Job',
+  'CronJob',
+];
 
 const STOP_TIMEOUT_MS = 60_000;
 
@@ -59,7 +67,8 @@ export async function removeObsolete(
     .flat()
     .filter((holder) => remaining.includes(serviceNameOf(holder)) && !removed.has(idOf(holder)));
   // The names end in hashes, so they occur nowhere by chance.
-  const text = JSON.stringify([holders, await readVersions(objects)]);
+  const builds = [...(await readPendingBuilds(objects)).values()];
+  const text = JSON.stringify([holders, await readVersions(objects), builds]);
   const isUsed = (name: string): boolean => text.includes(JSON.stringify(name));
   for (const object of obsolete) {
     if (isUpload(object) && !isUsed(object.metadata.name)) await objects.remove(object);

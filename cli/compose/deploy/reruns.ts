@@ -24,6 +24,7 @@ export function rerunServices(
     pods.some((pod) => pod.metadata!.labels![SERVICE_LABEL] === name && isPodCompleted(pod));
   for (const service of services) {
     const { key, name, workload, dependencies } = service;
+    if (workload.kind === 'CronJob') continue;
     const before = live.get(idOf(workload));
     const isSame = before !== undefined && revisionOf(before) === revisionOf(workload);
     const isOutdated =

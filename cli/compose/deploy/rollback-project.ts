@@ -2,12 +2,14 @@
 
 import { confirmRemoval, confirmProject } from './checks.ts';
 import { carryOut, showPlan } from './deployment.ts';
-import { rememberImages } from './known-images.ts';
+import { forgetBuilds, rememberImages } from './known-images.ts';
 import { isChanged, type Plan } from './plan.ts';
 import { withProjectLock } from './project-lock.ts';
 import type { ProjectObjects, ProjectContext } from './project-objects.ts';
 import { printSummary } from './summary.ts';
-import { applicationAt, previousVersion, versionsOf } from './versions.ts';
+import { imagesText } from './version-text.ts';
+import { applicationAt, originalNumber, previousVersion, versionsOf } from './versions.ts';
+import { agoText } from '../../shell/durations.ts';
 import type { Application } from '../translate/context.ts';
 import { idOf } from '../translate/translate.ts';
 import { templateOf, writesData } from '../translate/workload.ts';
@@ -75,10 +77,17 @@ export async function rollBackProject(
         : versions.find(({ number }) => number === Number(wanted));
     if (version === undefined)
       throw refused(
-        `There is no ${wanted === undefined ? 'earlier version' : `version ${wanted}`}. The project has: ${versions.map(({ number }) => number).join(', ')}.`,
+        `There is no ${wanted === undefined ? 'earlier version' : `version ${wanted}`}. The project has: ${versions.map(({ number }) => number).join(', ')}. \`skein compose history\` describes them.`,
       );
     const app = applicationAt(objects, version, versions.at(-1)!, owned);
     await checkClaims(objects, app, version.number);
+    const { number, commit, deployedAt } = version;
+    const facts = [
+      `${agoText(deployedAt, objects.client.clock.wallMs())} old`,
+      commit && `commit ${commit}`,
+      imagesText(version, versions.at(-1)),
+    ];
+    terminal.err(`Going back to version ${number} (${facts.filter(Boolean).join(', ')}).\n`);
     const { plan, reruns } = await showPlan(
       objects,
       app,
@@ -90,9 +99,14 @@ export async function rollBackProject(
     await confirmDowngrade(terminal, app, plan);
     const rollout = { objects, app, plan, reruns, terminal, timeoutMs };
     const images = new Map(Object.entries(version.images));
-    await carryOut(rollout, images, `rollback to ${version.number}`);
+    await carryOut(rollout, images, {
+      summary: `rollback to ${number}`,
+      commit,
+      restores: originalNumber(version),
+    });
     // Otherwise the next deployment would return to the digests that were just rolled back.
     await rememberImages(objects, images);
+    await forgetBuilds(objects);
     await printSummary(rollout);
   });
 }

@@ -8,6 +8,8 @@ import type { Application, AppService, KubeObject } from '../translate/context.t
 import { REVISION_LABEL, SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import { revisionOf } from '../translate/workload.ts';
+import { restrictionsOf } from '../translate/ingresses.ts';
+import { giveUpGuess, guessRemedy, isDisproved, isOnlyGuessed } from './guesses.ts';
 import { pullImages } from './image-pulls.ts';
 import { checkPlacement } from './placement-check.ts';
 import { isChanged, serviceNameOf } from './plan.ts';
@@ -32,6 +34,9 @@ import {
 import { waitFor, withDeadline } from '../../client/waiting.ts';
 import { rollBack, rollbackText } from './failed-rollout.ts';
 import type { Rollout, Tracked } from './rollout-state.ts';
+
+/** After this long, a wait for a task that may never end says so. */
+const QUIET_WAIT_MS = 30_000;
 
 async function applyChanged({ objects, plan }: Rollout, all: readonly KubeObject[]): Promise<void> {
   for (const object of all) if (isChanged(plan, object)) await objects.apply(object);
@@ -156,6 +161,23 @@ async function runServices(
   const { objects, app, terminal, timeoutMs } = rollout;
   let waiting = app.services;
   let earlier: Failure | undefined;
+  const announced = new Set<AppService>();
+  const checkGuess = async (service: AppService): Promise<void> => {
+    const own = tracked.get(service.name)!;
+    const { progress, sinceMs } = own;
+    const isOverdue = progress.state === 'failed' && progress.isOverdue === true;
+    if (progress.state !== 'started' && !isOverdue) return;
+    if (isDisproved(rollout.plan, service) || (isOverdue && isOnlyGuessed(rollout.plan, service))) {
+      await giveUpGuess(rollout, service);
+      own.progress = { state: 'ready' };
+    } else if (
+      !announced.has(service) &&
+      objects.client.clock.monotonicMs() - sinceMs > QUIET_WAIT_MS
+    ) {
+      announced.add(service);
+      terminal.err(`Waiting for ${service.key}. ${guessRemedy(service)}.\n`);
+    }
+  };
   const advance = async (): Promise<RolloutState> => {
     for (const service of waiting) {
       if (!tracked.has(service.name)) {
@@ -168,9 +190,13 @@ async function runServices(
         }
       }
       await observe(rollout, service, tracked);
+      if (service.guess !== undefined) await checkGuess(service);
       const { progress } = tracked.get(service.name)!;
       if (progress.state === 'failed') {
-        const { reason } = progress;
+        const reason =
+          progress.isOverdue && service.guess
+            ? `${progress.reason}. ${guessRemedy(service)}`
+            : progress.reason;
         if (isOptional(app, service.name))
           terminal.err(`Warning: going on without ${service.key}: ${reason}.\n`);
         else if (await hasFailedBefore(rollout, service))
@@ -196,7 +222,15 @@ async function runServices(
         'Interrupted. Any service that was changed goes on rolling out; deploy again to finish.',
       );
     if (!signal.aborted) throw error;
-    const service = waiting[0]!;
+    const guessed = waiting.filter(
+      (one) =>
+        isOnlyGuessed(rollout.plan, one) && tracked.get(one.name)?.progress.state === 'started',
+    );
+    if (guessed.length === waiting.length) {
+      for (const one of guessed) await giveUpGuess(rollout, one);
+      return earlier;
+    }
+    const service = waiting.find((one) => !guessed.includes(one))!;
     const late = `after ${timeoutMs / 1_000} s (--timeout)`;
     const isRunningTask =
       service.workload.kind === 'Job' && tracked.get(service.name)?.progress.state === 'started';
@@ -244,6 +278,12 @@ async function prepare(rollout: Rollout, signal: AbortSignal): Promise<void> {
   }
 }
 
+/** An open route would serve the requests of a protected one that does not exist yet. */
+const routesInSafeOrder = ({ services }: Application): readonly KubeObject[] =>
+  services
+    .flatMap(({ routes }) => routes)
+    .toSorted((a, b) => restrictionsOf(b).length - restrictionsOf(a).length);
+
 async function replaceServices(rollout: Rollout, signal: AbortSignal): Promise<void> {
   const { app, terminal } = rollout;
   // Every name resolves before the first pod starts.
@@ -262,10 +302,7 @@ async function replaceServices(rollout: Rollout, signal: AbortSignal): Promise<v
   const tracked: Tracked = new Map();
   const failure = await runServices(rollout, tracked, signal);
   if (failure === undefined || failure.isEarlier === true)
-    await applyChanged(
-      rollout,
-      app.services.flatMap(({ routes }) => routes),
-    );
+    await applyChanged(rollout, routesInSafeOrder(app));
   if (failure === undefined) return;
   const { service, reason, isEarlier } = failure;
   terminal.err(await diagnosisOf(rollout, service));

@@ -1,11 +1,12 @@
-// Stops a service by scaling it to zero, and starts it again with as many replicas as it had.
+// Stops a service by scaling it to zero, and starts it again with as many replicas as it had. A job is suspended.
 
 import type { KubeObject } from '../translate/context.ts';
 import type { ProjectObjects } from './project-objects.ts';
 
 const STOPPED_REPLICAS = 'skein.dev/compose-stopped-replicas';
 
-const replicasOf = ({ spec }: KubeObject): number => spec?.replicas ?? 1;
+const replicasOf = ({ spec }: KubeObject): number =>
+  spec?.['suspend'] === true ? 0 : (spec?.replicas ?? 1);
 
 /** A service that was scaled by other means since then is no longer stopped. */
 export const isStopped = (workload: KubeObject | undefined): boolean =>
@@ -19,7 +20,7 @@ const scale = (
 ): Promise<void> =>
   objects.patch(workload, {
     metadata: { annotations: { [STOPPED_REPLICAS]: before } },
-    spec: { replicas },
+    spec: workload.kind === 'CronJob' ? { suspend: replicas === 0 || null } : { replicas },
   });
 
 export async function stopService(objects: ProjectObjects, workload: KubeObject): Promise<void> {

@@ -11,9 +11,11 @@ import type { AppService, KubeObject } from '../translate/context.ts';
 import { SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import { claimText, isChanged } from './plan.ts';
-import { hasFailed } from './progress.ts';
+import { hasFailed, isComplete } from './progress.ts';
 import type { Rollout } from './rollout-state.ts';
-import { ingressPathUrls, preferHttps, servicePortUrls } from '../../output/route-urls.ts';
+import { NOT_SERVED, restrictionsOf, urlsOfIngress } from '../translate/ingresses.ts';
+import { templateOf } from '../translate/workload.ts';
+import { servicePortUrls } from '../../output/route-urls.ts';
 import { waitOptionally } from './optional-wait.ts';
 
 /** The time that a route has to get an address, and then its first certificate. */
@@ -27,8 +29,7 @@ const isServed = (route: KubeObject | undefined): boolean =>
   ((route as Ingress | undefined)?.status?.loadBalancer?.ingress ?? []).length > 0;
 
 function urlsOf(route: KubeObject): readonly string[] {
-  if (route.kind === 'Ingress')
-    return preferHttps(ingressPathUrls(route as Ingress)).map(({ url }) => url);
+  if (route.kind === 'Ingress') return urlsOfIngress(route);
   const { type, ports = [] } = (route as Service).spec!;
   if (type === 'NodePort')
     return ports.map(({ port, nodePort }) => `port ${port} at node port ${nodePort}`);
@@ -37,7 +38,9 @@ function urlsOf(route: KubeObject): readonly string[] {
 
 function stateText(workload: KubeObject): string {
   const { kind, spec = {}, status = {} } = workload;
-  if (kind === 'Job') return hasFailed(workload) ? 'failed' : 'completed';
+  if (kind === 'CronJob') return spec['suspend'] === true ? 'manual' : 'scheduled';
+  if (kind === 'Job' && hasFailed(workload)) return 'failed';
+  if (kind === 'Job') return isComplete(workload) ? 'completed' : 'running';
   const [ready = 0, wanted = 0] =
     kind === 'DaemonSet'
       ? [status.numberReady, status.desiredNumberScheduled]
@@ -101,11 +104,21 @@ async function certificateWarning(
   return `${hosts.join(', ')} has no trusted certificate yet. ${advice}`;
 }
 
+/** A service after a deployment, as the JSON result has it. */
+export interface ServiceResult {
+  readonly name: string;
+  /** Such as `2/2 ready`, `completed` or `scheduled`. */
+  readonly state: string;
+  readonly image: string;
+  readonly urls: readonly string[];
+  readonly volumes: readonly string[];
+}
+
 async function rowOf(
   rollout: Rollout,
   service: AppService,
   routes: readonly KubeObject[],
-): Promise<readonly string[]> {
+): Promise<{ readonly result: ServiceResult; readonly row: readonly string[] }> {
   const { key, workload, claims } = service;
   const volumes = [...new Set(claims.map(({ claim }) => `PersistentVolumeClaim/${claim}`))].flatMap(
     (id) => rollout.app.claims.find((one) => idOf(one) === id) ?? rollout.plan.live.get(id) ?? [],
@@ -117,11 +130,25 @@ async function rowOf(
     crashWarning(key, pods, rollout.objects.client.clock.wallMs());
   if (warning !== undefined) rollout.terminal.err(`Warning: ${warning}\n`);
   const own = routes.filter((route) => service.routes.some((one) => idOf(one) === idOf(route)));
-  return [
-    key,
-    stateText(live ?? workload),
-    [...own.flatMap(urlsOf), ...volumes.map(claimText)].join('   '),
-  ];
+  const state = stateText(live ?? workload);
+  const shown = own.flatMap((route) => {
+    const notes = restrictionsOf(route).join(', ');
+    return urlsOf(route).map((url) => (notes === '' ? url : `${url} (${notes})`));
+  });
+  const schedules = [workload, ...service.routes].flatMap(({ spec }) =>
+    state === 'scheduled' && typeof spec?.['schedule'] === 'string' ? spec['schedule'] : [],
+  );
+  const result = {
+    name: key,
+    state,
+    image: templateOf(workload).spec!.containers[0]!.image!,
+    urls: own.filter((route) => !restrictionsOf(route).includes(NOT_SERVED)).flatMap(urlsOf),
+    volumes: volumes.map(({ metadata }) => metadata.name),
+  };
+  return {
+    result,
+    row: [key, state, [...shown, ...schedules, ...volumes.map(claimText)].join('   ')],
+  };
 }
 
 const findingsAbout = (
@@ -141,9 +168,11 @@ async function isAnswered(rollout: Rollout, route: KubeObject): Promise<boolean>
 }
 
 /** Throws if a route is not served, because another object has its port or its host name, for example. */
-export async function printSummary(rollout: Rollout): Promise<void> {
+export async function printSummary(rollout: Rollout): Promise<readonly ServiceResult[]> {
   const { objects, app, terminal } = rollout;
-  const wanted = app.services.flatMap(({ routes }) => routes);
+  const wanted = app.services
+    .flatMap(({ routes }) => routes)
+    .filter(({ kind }) => kind !== 'CronJob');
   const routes = await Promise.all(
     wanted.map(
       async (route) =>
@@ -159,10 +188,10 @@ export async function printSummary(rollout: Rollout): Promise<void> {
   const warnings = await Promise.all(
     ingresses.map((ingress) => certificateWarning(rollout, ingress)),
   );
-  terminal.out(
-    formatTable(await Promise.all(app.services.map((service) => rowOf(rollout, service, served)))),
-  );
-  for (const warning of warnings) if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
+  const rows = await Promise.all(app.services.map((service) => rowOf(rollout, service, served)));
+  terminal.out(formatTable(rows.map(({ row }) => row)));
+  for (const warning of new Set(warnings))
+    if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
   const unserved = routes.filter((route) => !served.includes(route));
   for (const route of unserved) {
     for (const finding of await findingsAbout(rollout, route))
@@ -170,4 +199,5 @@ export async function printSummary(rollout: Rollout): Promise<void> {
   }
   if (unserved.length > 0)
     throw refused(`The services run, but no machine serves ${unserved.map(idOf).join(', ')}.`);
+  return rows.map(({ result }) => result);
 }

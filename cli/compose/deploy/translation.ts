@@ -3,16 +3,42 @@
 import { readLocalContent } from './local-files.ts';
 import type { Translate } from './project-images.ts';
 import type { ComposeProject } from '../project.ts';
-import type { Application, KubeObject } from '../translate/context.ts';
+import type { Application, KubeObject, TranslationInput } from '../translate/context.ts';
 import { translateProject } from '../translate/translate.ts';
 import { visible } from '../../output/table.ts';
-import { refused } from '../../shell/failure.ts';
+import { ZONE_SETTINGS } from '../../client/api/collection.ts';
+import { isIsolated, podRangesIn } from '../translate/networks.ts';
+import type { ProjectContext } from './project-objects.ts';
+import { refused, unlessUnavailable } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 
 export const translatorFor =
-  (namespace: string, deployed: readonly KubeObject[] = []): Translate =>
+  (
+    namespace: string,
+    deployed: readonly KubeObject[] = [],
+    more: Pick<TranslationInput, 'recreated' | 'podRanges'> = {},
+  ): Translate =>
   ({ project, images }) =>
-    translateProject({ project, images, deployed, namespace, readPath: readLocalContent });
+    translateProject({ ...more, project, images, deployed, namespace, readPath: readLocalContent });
+
+/** The translation for what the cluster has now. */
+export async function clusterTranslator(
+  { objects, terminal }: ProjectContext,
+  { model }: ComposeProject,
+  recreated?: readonly string[],
+): Promise<Translate> {
+  const [deployed, network] = await Promise.all([
+    objects.owned(),
+    isIsolated(model) ? unlessUnavailable(objects.api.networks.get(ZONE_SETTINGS)) : undefined,
+  ]);
+  // The role `edit` may not read the ranges.
+  const podRanges = network?.spec.pods ?? podRangesIn(deployed);
+  if (isIsolated(model) && podRanges === undefined)
+    terminal.err(
+      "Warning: x-skein.isolate keeps other projects out, but lets this one connect to them: you may not read the cluster's address ranges. One deployment by an administrator corrects that.\n",
+    );
+  return translatorFor(objects.namespace, deployed, { recreated, podRanges });
+}
 
 /** Prints the warnings, and throws if a key cannot be honoured. */
 export function checked(terminal: Terminal, app: Application): Application {

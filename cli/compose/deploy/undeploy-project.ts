@@ -1,6 +1,9 @@
 // Removes the services of a Compose project, and on request its volumes.
 
 import { hasNamespace } from './deployment.ts';
+import { forgetBuilds } from './known-images.ts';
+import { noteMountPaths } from './volume-changes.ts';
+import { ONE_OFF } from '../translate/one-off.ts';
 import { isClaim, isUpload, serviceNameOf } from './plan.ts';
 import { withProjectLock } from './project-lock.ts';
 import { removeRecords } from './project-records.ts';
@@ -31,6 +34,9 @@ async function removeProject(
   const claims = owned.filter(isClaim);
   // The digests stay with the volumes: a newer image may not read their data.
   const keepsImages = keepsVolumes && claims.length > 0;
+  if (keepsVolumes) await noteMountPaths(objects, owned);
+  if (keepsImages) await forgetBuilds(objects);
+  for (const pod of await objects.list('Pod', { [ONE_OFF]: 'true' })) await objects.remove(pod);
   await removeRecords(objects, [
     'version',
     'registry-login',

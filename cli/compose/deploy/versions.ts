@@ -4,19 +4,27 @@ import { isDeepStrictEqual } from 'node:util';
 import { refused } from '../../shell/failure.ts';
 import type { Application, AppService, KubeObject } from '../translate/context.ts';
 import { idOf } from '../translate/translate.ts';
-import { revisionOf } from '../translate/workload.ts';
+import { revisionOf, templateOf } from '../translate/workload.ts';
 import type { KnownImage, KnownImages } from './known-images.ts';
 import { isUpload } from './plan.ts';
 import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
 import { readRecords, recordMetadata, writeRecord } from './project-records.ts';
 
+/** Rollbacks do not count, and as many of them are kept besides. */
 const VERSIONS_LIMIT = 5;
 
-export interface Version {
+export interface VersionOrigin {
+  /** What changed, as in the plan, or `rollback to N`. */
+  readonly summary: string;
+  /** The Git commit of the project's folder, with `-dirty` if its files differed. */
+  readonly commit?: string | undefined;
+  /** For a rollback: the deployment whose services it runs. */
+  readonly restores?: number | undefined;
+}
+
+export interface Version extends VersionOrigin {
   readonly number: number;
   readonly deployedAt: string;
-  /** What changed, as in the plan. */
-  readonly summary: string;
   /** Their ConfigMaps and Secrets are only named: these stay in the cluster while a version names them. */
   readonly services: readonly AppService[];
   readonly images: Readonly<Record<string, KnownImage>>;
@@ -35,7 +43,20 @@ export async function versionsOf(objects: ProjectObjects): Promise<readonly Vers
   );
 }
 
-const withoutContent = (service: AppService): AppService => ({
+/** The number of the deployment that first ran this version's services. 0.4.0 recorded that only in the summary. */
+export const originalNumber = ({ number, restores, summary }: Version): number =>
+  restores ?? Number(/^rollback to (\d+)$/.exec(summary)?.[1] ?? number);
+
+const isRollback = (version: Version): boolean => originalNumber(version) !== version.number;
+
+/** By the key of the service. */
+export const imagesOf = ({ services }: Version): ReadonlyMap<string, string> =>
+  new Map(
+    services.map(({ key, workload }) => [key, templateOf(workload).spec!.containers[0]!.image!]),
+  );
+
+/** Without the guess too, which changes with what the service does. */
+const withoutContent = ({ guess: _guess, ...service }: AppService): AppService => ({
   ...service,
   prerequisites: service.prerequisites.map((object) => {
     const { apiVersion, kind, metadata } = object;
@@ -51,7 +72,7 @@ export async function recordVersion(
   objects: ProjectObjects,
   app: Application,
   images: KnownImages,
-  summary: string,
+  origin: VersionOrigin,
 ): Promise<void> {
   const versions = await readVersions(objects);
   const last = versions.at(-1);
@@ -66,7 +87,7 @@ export async function recordVersion(
   const version: Version = {
     number: (last?.number ?? 0) + 1,
     deployedAt: new Date(objects.client.clock.wallMs()).toISOString(),
-    summary,
+    ...origin,
     services,
     images: Object.fromEntries(
       [...Object.entries(last?.images ?? {}), ...images].filter(([, { name }]) =>
@@ -77,11 +98,15 @@ export async function recordVersion(
   const metadataOf = ({ number }: Version): KubeObject['metadata'] =>
     recordMetadata(objects, 'version', `v${number}`);
   await writeRecord(objects, metadataOf(version), version);
-  for (const old of versions.slice(0, 1 - VERSIONS_LIMIT))
+  const alike = versions.filter((one) => isRollback(one) === isRollback(version));
+  for (const old of alike.slice(0, 1 - VERSIONS_LIMIT))
     await objects.remove({ kind: 'ConfigMap', metadata: metadataOf(old) });
 }
 
-/** The version before the running one. After a deployment that failed halfway, that is the last recorded one. */
+/**
+ * The version before the running one. After a deployment that failed halfway, that is the last recorded one. After a
+ * rollback it is the one before the restored version, and not the one that was just undone.
+ */
 export function previousVersion(
   versions: readonly Version[],
   owned: readonly KubeObject[],
@@ -89,7 +114,9 @@ export function previousVersion(
   const isRunning = ({ workload }: AppService): boolean =>
     workload.kind === 'Job' ||
     owned.some((one) => idOf(one) === idOf(workload) && revisionOf(one) === revisionOf(workload));
-  return versions.at(versions.at(-1)?.services.every(isRunning) === true ? -2 : -1);
+  const last = versions.at(-1);
+  if (last?.services.every(isRunning) !== true) return last;
+  return versions.findLast(({ number }) => number < originalNumber(last));
 }
 
 /**

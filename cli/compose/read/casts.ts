@@ -98,7 +98,7 @@ export const castValues = rewriter<Diagnostics>({
 
   'services.*.(attach|init|oom_kill_disable|privileged|read_only|stdin_open|tty)': toBoolean,
   'services.*.(build.(no_cache|pull|privileged)|healthcheck.disable)': toBoolean,
-  'services.*.(depends_on.*.restart|env_file.*.required)': toBoolean,
+  'services.*.(depends_on.*.restart|env_file.*.required|triggers.manual)': toBoolean,
   'services.*.volumes.*.(read_only|volume.nocopy|bind.create_host_path)': toBoolean,
   [`${HOOK}.(privileged|per_replica)`]: toBoolean,
   'networks.*.(internal|attachable|enable_ipv4|enable_ipv6)': toBoolean,

@@ -33,7 +33,15 @@ interface Document {
   readonly variables: Variables;
 }
 
-const INCLUDED_KEYS = new Set(['services', 'volumes', 'networks', 'secrets', 'configs', 'models']);
+const INCLUDED_KEYS = new Set([
+  'services',
+  'jobs',
+  'volumes',
+  'networks',
+  'secrets',
+  'configs',
+  'models',
+]);
 
 function prepareFile(reader: Reader, place: Omit<Document, 'root'>): Document[] {
   return readDocuments(reader, place.file).map((written) => {
@@ -63,10 +71,10 @@ function loadExtendedFile(reader: Reader, from: Document, reference: YamlNode): 
 function extendService(
   reader: Reader,
   document: Document,
-  name: string,
+  [section, name]: readonly ['services' | 'jobs', string],
   chain: readonly string[] = [],
 ): YamlNode {
-  const service = child(document.root, 'services', name)!;
+  const service = child(document.root, section, name)!;
   const reference = child(service, 'extends');
   const baseName = textOf(reference, 'service');
   // An invalid `extends` stays, for the schema to report.
@@ -79,11 +87,11 @@ function extendService(
   if (entriesOf(reference).some(([key]) => key !== 'service' && key !== 'file')) return service;
   const file = child(reference, 'file');
   const other = file ? loadExtendedFile(reader, document, file) : document;
-  if (!child(other.root, 'services', baseName)) {
-    const missing = `${nameOf(reader, other.file)} has no service "${baseName}" to extend`;
+  if (!child(other.root, section, baseName)) {
+    const missing = `${nameOf(reader, other.file)} has no ${section.slice(0, -1)} "${baseName}" to extend`;
     reader.fatal(reference.at, `${missing}. Correct the name, or set "file".`);
   }
-  const base = extendService(reader, other, baseName, [...chain, link]);
+  const base = extendService(reader, other, [section, baseName], [...chain, link]);
   const merged = merge(base, { ...withoutEntry(service, 'extends'), tag: undefined }, [
     'services',
     name,
@@ -136,12 +144,13 @@ function resolveDocument(reader: Reader, document: Document, chain: readonly str
       withoutEntry(root, 'include'),
     );
   }
-  const services = child(root, 'services');
-  if (!services || !isMap(services)) return root;
-  const extended = mapChildren(services, (_, name) =>
-    extendService(reader, { ...document, root }, String(name)),
+  return mapChildren(root, (definitions, section) =>
+    (section === 'services' || section === 'jobs') && isMap(definitions)
+      ? mapChildren(definitions, (_, name) =>
+          extendService(reader, { ...document, root }, [section, String(name)]),
+        )
+      : definitions,
   );
-  return withEntry(root, 'services', extended);
 }
 
 /** Applies the defaults that differ between a project and those that it includes. */

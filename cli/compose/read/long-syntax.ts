@@ -151,6 +151,7 @@ const expandExternal: Expansion = (node, diagnostics, path) => {
 export const expandShortSyntax = rewriter<Diagnostics>({
   [KEY_VALUE_MAPS]: pairsToMap,
   'services.*.build': fromString((context) => ({ context })),
+  'services.*.triggers.schedule.*': fromString((cron) => ({ cron })),
   'services.*.extends': fromString((service) => ({ service })),
   'services.*.depends_on': namesToMap({ condition: 'service_started', required: true }),
   'services.*.(networks|models)': namesToMap(null),

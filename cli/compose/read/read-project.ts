@@ -9,6 +9,7 @@ import { createDiagnostics } from './diagnostics.ts';
 import { discoverProject, findProjectName, splitList } from './discovery.ts';
 import type { ProjectRequest, ProjectSource } from './discovery.ts';
 import type { Reader } from './files.ts';
+import { foldJobs } from './jobs.ts';
 import { loadProject } from './load.ts';
 import { checkSchema } from './schema.ts';
 import { dropUnusedResources, selectProfiles, selectServices } from './selection.ts';
@@ -28,7 +29,7 @@ function readWhole(reader: Reader, source: ProjectSource, name: string): YamlNod
   const typed = castValues(withoutEntry(merged, 'version'), reader);
   checkDefinitions(typed, reader);
   reader.throwErrors();
-  return applyDefaults(typed, { name, variables: source.variables });
+  return foldJobs(applyDefaults(typed, { name, variables: source.variables }), reader);
 }
 
 /**
@@ -55,9 +56,15 @@ export function readProject(
   const active = dropUnusedResources(readServiceFiles(reader, selected, variables));
   reader.throwErrors();
 
+  // The env files of the services that the command line leaves out need not exist.
+  const lenient = { ...reader, ...createDiagnostics() };
+  const enabledModel =
+    selected === enabled ? undefined : modelOf(readServiceFiles(lenient, enabled, variables));
+  const model = modelOf(active);
   const keysOf = (kind: string): string[] => entriesOf(child(whole, kind)).map(([key]) => key);
   return {
-    model: modelOf(active),
+    model,
+    enabled: enabledModel ?? model,
     directory: source.directory,
     inactiveServices: keysOf('services').filter((key) => !child(active, 'services', key)),
     declaredVolumes: Object.fromEntries(

@@ -4,6 +4,7 @@ import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import type { YamlNode } from '../../../runtime/index.ts';
 import type { KeyPath } from '../project.ts';
 import { formatPath, type Diagnostics } from './diagnostics.ts';
+import { schemaWithJobs } from './jobs.ts';
 import { COMPOSE_SCHEMA } from './schema.generated.ts';
 import { child, isMap, jsonOf, locate } from './tree.ts';
 
@@ -19,7 +20,7 @@ const compileSchema = (): ValidateFunction =>
     validateSchema: false,
     inlineRefs: false,
     code: { optimize: false },
-  }).compile(JSON.parse(COMPOSE_SCHEMA) as object);
+  }).compile(schemaWithJobs(JSON.parse(COMPOSE_SCHEMA) as Parameters<typeof schemaWithJobs>[0]));
 
 const TYPE_NAMES: Readonly<Record<string, string>> = {
   object: 'a map',

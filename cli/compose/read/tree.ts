@@ -83,7 +83,10 @@ export function locate(root: YamlNode, path: KeyPath): string {
   return child(root, ...path)?.at ?? locate(root, path.slice(0, -1));
 }
 
-/** Looks up paths by patterns such as `services.*.(dns|tmpfs)`, in which `*` is any one key. The first match wins. */
+/**
+ * Looks up paths by patterns such as `services.*.(dns|tmpfs)`, in which `*` is any one key. The first match wins. A job
+ * has the keys of a service, so it matches the same patterns.
+ */
 export function pathTable<T>(rows: Readonly<Record<string, T>>): (path: KeyPath) => T | undefined {
   let compiled: (readonly [RegExp, T])[] | undefined;
   return (path) => {
@@ -91,7 +94,8 @@ export function pathTable<T>(rows: Readonly<Record<string, T>>): (path: KeyPath)
       new RegExp(`^${pattern.replaceAll('.', '\\.').replaceAll('*', '[^.]*')}$`),
       row,
     ]);
-    const text = path.map((key) => String(key).replaceAll('.', ' ')).join('.');
+    const keys = path[0] === 'jobs' ? path.with(0, 'services') : path;
+    const text = keys.map((key) => String(key).replaceAll('.', ' ')).join('.');
     return compiled.find(([pattern]) => pattern.test(text))?.[1];
   };
 }

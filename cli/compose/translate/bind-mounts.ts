@@ -6,6 +6,7 @@ import { mountSetting } from './extension.ts';
 import { hostMount, hostSetting } from './host-mounts.ts';
 import { contains, isSystemPath, shownPath } from './local-paths.ts';
 import { compact } from './names.ts';
+import { isDockerSocket, socketAdvice } from './proxy/docker-clients.ts';
 import { LIMIT_TEXT, uploadedMount } from './uploads.ts';
 
 const TIME_ZONE_FILES = new Set(['/etc/localtime', '/etc/timezone']);
@@ -78,6 +79,11 @@ function configMount(bind: Bind): Mounted | undefined {
 export function bindMount(bind: Bind, folders: readonly DataFolder[]): Mounted | undefined {
   const { context, source, mount, at, type } = bind;
   const shown = shownPath(context, source);
+  if (isDockerSocket(mount) && type !== 'temporary') {
+    const report = type === 'host' ? context.warn : context.error;
+    report(at, `mounts ${shown}, but ${socketAdvice(context.service)}`);
+    if (type !== 'host') return undefined;
+  }
   if (type === 'host') return hostMount(context, mount, at);
   if (type === 'temporary') return { source: { emptyDir: {} }, mount: { mountPath: mount.target } };
   const folder = folders.find(({ path }) => contains(path, source));
@@ -103,7 +109,7 @@ export function bindMount(bind: Bind, folders: readonly DataFolder[]): Mounted |
   if (source === context.service.build?.context && mount.read_only !== true && type === undefined) {
     context.warn(
       at,
-      `is left out: it mounts the source code in ${shown}, which the Dockerfile must copy into the image`,
+      `is left out: it mounts the source code in ${shown}, which the Dockerfile must copy into the image. If it is configuration, add \`:ro\``,
     );
     return undefined;
   }

@@ -4,6 +4,8 @@ import type { Volume, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import type { ComposeProject, ComposeService, KeyPath } from '../project.ts';
 import type { ServiceExtension } from './extension.ts';
+import type { Handover } from './proxy/handover.ts';
+import type { Route } from './route.ts';
 import type { ServiceImage } from './service-image.ts';
 import type { CommonSpec, CommonStatus } from '../../client/common-fields.ts';
 
@@ -27,7 +29,11 @@ export interface LocalFile {
 }
 
 export type LocalContent =
-  | { readonly type: 'file' | 'directory'; readonly files: readonly LocalFile[] }
+  | {
+      readonly type: 'file' | 'directory';
+      readonly files: readonly LocalFile[];
+      readonly emptyFolders?: readonly string[];
+    }
   | { readonly type: 'missing' }
   | { readonly type: 'special' | 'too-large'; readonly isFolder?: true }
   | { readonly type: 'unreadable'; readonly reason: string; readonly isFolder?: true };
@@ -40,6 +46,10 @@ export interface TranslationInput {
   readonly readPath: (path: string) => LocalContent;
   /** The project's objects in the cluster. Without them, the translation is that of a first deployment. */
   readonly deployed?: readonly KubeObject[];
+  /** The keys of the services that restart even if they are unchanged. */
+  readonly recreated?: readonly string[] | undefined;
+  /** The cluster's ranges of pod addresses, if they are known. */
+  readonly podRanges?: readonly string[] | undefined;
 }
 
 /** Reports a key that cannot be honoured. An error prevents the deployment. */
@@ -56,8 +66,13 @@ export interface ServiceContext extends TranslationInput, Reporter {
   readonly name: string;
   readonly service: ComposeService;
   readonly extension: ServiceExtension;
-  /** Leaves out what later releases add to the pods of 0.3.0. */
-  readonly isAsIn030?: true;
+  readonly handover: Handover;
+  /** The service's part of the handover. */
+  readonly routes: readonly Route[];
+  /** The deployment replaces the service's pods anyway. */
+  readonly isChanged?: boolean;
+  /** Leaves out what later releases add to the pods of this one. */
+  readonly asInRelease?: '0.3.0' | '0.4.0';
 }
 
 export interface ClaimMount {
@@ -98,6 +113,8 @@ export interface Mounted {
   readonly object?: KubeObject;
   readonly claim?: ClaimMount;
   readonly bind?: Omit<BindUse, 'upload'>;
+  /** Paths in the container at which an upload has an empty folder, which a ConfigMap cannot hold. */
+  readonly emptyFolders?: readonly string[];
 }
 
 export interface Dependency {
@@ -111,11 +128,11 @@ export interface Dependency {
 export interface AppService {
   readonly key: string;
   readonly name: string;
-  /** A Deployment, DaemonSet or Job. */
+  /** A Deployment, DaemonSet, Job or CronJob. */
   readonly workload: KubeObject;
   /** The ConfigMaps, Secrets, Services and policies that must exist before its pods. */
   readonly prerequisites: readonly KubeObject[];
-  /** The Ingress and the Services that publish it. */
+  /** The Ingresses and the Services that publish it, and the CronJobs of a job's further schedules. */
   readonly routes: readonly KubeObject[];
   readonly claims: readonly ClaimMount[];
   /** The claims of its anonymous volumes, which are among those of the application. */
@@ -126,6 +143,8 @@ export interface AppService {
   readonly dependencies: readonly Dependency[];
   /** A running container that is not ready after this time has failed. */
   readonly readyTimeoutMs: number;
+  /** What the deployment waits for although the file does not promise it: that the service ends, or opens its port. */
+  readonly guess?: 'ends' | 'listens' | undefined;
 }
 
 export interface Application {
@@ -143,6 +162,8 @@ export interface Application {
   readonly inactiveServices: readonly string[];
   /** The claims of all volumes in the file, including those of inactive services. */
   readonly declaredClaims: readonly string[];
+  /** Why each service that needs a Docker engine is left out, by its key. */
+  readonly leftOut?: Readonly<Record<string, string>> | undefined;
   readonly warnings: readonly string[];
   readonly errors: readonly string[];
 }

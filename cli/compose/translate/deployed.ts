@@ -10,7 +10,7 @@ import { templateOf } from './workload.ts';
 export const deployedWorkloads = ({ deployed = [], name }: ServiceContext): readonly KubeObject[] =>
   deployed.filter(
     ({ kind, metadata }) =>
-      ['Deployment', 'DaemonSet', 'Job'].includes(kind) &&
+      ['Deployment', 'DaemonSet', 'Job', 'CronJob'].includes(kind) &&
       metadata.labels?.[SERVICE_LABEL] === name,
   );
 

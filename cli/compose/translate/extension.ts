@@ -1,10 +1,19 @@
 // The `x-skein` sections of a Compose file: host names, storage, zones and protection.
 
+import { isIP } from 'node:net';
 import { posix } from 'node:path';
 import { z } from 'zod';
+import { parseWaitMs } from '../../shell/durations.ts';
 import type { KeyPath } from '../project.ts';
 
 const HOST = /^(?=.{1,253}$)(\*\.)?([a-z\d]([-a-z\d]*[a-z\d])?\.)*[a-z]([-a-z\d]*[a-z\d])?$/;
+
+export const isHostName = (text: string): boolean => HOST.test(text);
+
+export function isAddressRange(text: string): boolean {
+  const [, address = '', bits = '0'] = /^([^/]+)(?:\/(\d+))?$/.exec(text) ?? [];
+  return isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128);
+}
 
 /** Interpolation yields strings only. */
 const flag = z.union([z.boolean(), z.stringbool()], 'must be true or false');
@@ -15,6 +24,30 @@ const listOf = (item: z.ZodType<string>): z.ZodType<string[]> =>
 const HOST_RULE = 'must be a host name such as shop.example.org, without a scheme or a port';
 const PORT_RULE = 'must be a port from 1 to 65535';
 const SIZE_RULE = 'must be a size such as 10Gi';
+
+const RANGE_RULE = 'must be an address or a range such as 192.0.2.0/24';
+const TIMEOUT_RULE = 'must be a time from 1s to 24h, such as 5m';
+const BODY_RULE = 'must be a size such as 100m';
+
+const hostName = z.string(HOST_RULE).toLowerCase().regex(HOST, HOST_RULE);
+
+/** In seconds. */
+const timeout = z.coerce
+  .string()
+  .refine((text) => secondsIn(text) >= 1 && secondsIn(text) <= 86_400, TIMEOUT_RULE)
+  .transform((text) => secondsIn(text));
+const secondsIn = (text: string): number =>
+  /^\d+$/.test(text) ? Number(text) : Math.ceil((parseWaitMs(text) ?? 0) / 1_000);
+
+/** In bytes. As in Compose, each unit is 1,024 times the one before. */
+const bodySize = z.coerce
+  .string()
+  .regex(/^[1-9]\d{0,11}([kmg]i?)?b?$/i, BODY_RULE)
+  .transform(
+    (text) =>
+      Number.parseInt(text, 10) *
+      1_024 ** (1 + 'kmg'.indexOf(/[kmg]/.exec(text.toLowerCase())?.[0] ?? '-')),
+  );
 
 const CLAIM = {
   size: z
@@ -48,9 +81,11 @@ const SECTIONS = {
     storage_class: name.optional(),
     context: name.optional(),
     namespace: name.optional(),
+    isolate: flag.optional(),
+    replace_proxy: flag.optional(),
   }),
   service: z.strictObject({
-    host: listOf(z.string(HOST_RULE).toLowerCase().regex(HOST, HOST_RULE)).optional(),
+    host: listOf(hostName).optional(),
     path: z
       .string()
       .regex(/^\/\S*$/, 'must be a path such as /api')
@@ -61,7 +96,23 @@ const SECTIONS = {
       .min(1, PORT_RULE)
       .max(65_535, PORT_RULE)
       .optional(),
-    tls: flag.optional(),
+    tls: z.union([flag, z.literal('passthrough')], 'must be true, false or passthrough').optional(),
+    password: listOf(z.string('must be USER:PASSWORD'))
+      .refine(({ length }) => length > 0, 'must name a user')
+      .optional(),
+    allow: listOf(z.string(RANGE_RULE).refine(isAddressRange, RANGE_RULE))
+      .refine(({ length }) => length > 0, 'must name an address')
+      .optional(),
+    redirect: z
+      .record(
+        hostName,
+        z.string('must be a host name or a URL'),
+        'must map host names to their targets, as in { www.example.org: example.org }',
+      )
+      .optional(),
+    timeout: timeout.optional(),
+    max_body: bodySize.optional(),
+    client_address: flag.optional(),
     job: flag.optional(),
     pull_secret: name.optional(),
     machine: name.optional(),
@@ -112,6 +163,7 @@ export function extensionOf<S extends Section>(
     if (issue.code === 'unrecognized_keys') {
       for (const key of issue.keys) error([...path, key], `is unknown: ${known}`);
     } else if (issue.path.length === 0) error(path, `must be a mapping: ${known}`);
+    else if (issue.path[0] === 'password') error(path, issue.message);
     else error(path, `is ${JSON.stringify(issue.input)}, but ${issue.message}`);
   }
   return {} as Extension<S>;

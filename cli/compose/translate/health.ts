@@ -4,7 +4,9 @@ import type { Container, Probe } from 'kubernetes-types/core/v1.d.ts';
 import { parseWaitMs } from '../../shell/durations.ts';
 import type { ComposeHealthcheck, Duration } from '../project.ts';
 import type { ServiceContext } from './context.ts';
+import { hasClosedPort } from './observations.ts';
 import { mainPortOf } from './ports.ts';
+import { publishedPorts } from './services.ts';
 
 /** The defaults of Docker. */
 const DEFAULTS = { interval: 30, timeout: 30, retries: 3 } as const;
@@ -44,9 +46,25 @@ export const hasHealthcheck = (context: ServiceContext): boolean =>
 interface Health {
   readonly probes: Pick<Container, 'startupProbe' | 'readinessProbe'>;
   readonly readyTimeoutMs: number;
+  /** The probe is of a port that the service need not open. */
+  readonly isGuessed?: boolean;
+}
+
+/** Of several published ports any may be unused, such as one for HTTPS or a debugger, so none decides. */
+function isPortPublished(context: ServiceContext): boolean {
+  const { service, extension, asInRelease } = context;
+  const tcp = (service.ports ?? []).filter(({ protocol }) => protocol === 'tcp');
+  const count = new Set(tcp.map(({ target }) => target)).size;
+  if (count === 0 || extension.port !== undefined) return count > 0;
+  // A program may listen on its own loopback address for a port that only the Docker host was to reach.
+  const isPublic =
+    asInRelease !== undefined || publishedPorts(context).some((port) => tcp.includes(port));
+  return count === 1 && isPublic && !hasClosedPort(context);
 }
 
 export function healthOf(context: ServiceContext): Health {
+  if (context.service.triggers !== undefined)
+    return { probes: {}, readyTimeoutMs: LISTEN_TIMEOUT_MS };
   const check = healthcheckOf(context);
   const command = commandOf(check);
   if (command === undefined) {
@@ -56,21 +74,16 @@ export function healthOf(context: ServiceContext): Health {
     if (isEmpty && context.images.has(context.key))
       context.warn(['healthcheck'], 'has no `test`, and neither has the image: add one');
     // A new pod must not get requests before it listens.
-    // Of several published ports any may be unused, such as one for HTTPS or a debugger, so none decides.
-    const published = new Set(
-      (service.ports ?? [])
-        .filter(({ protocol }) => protocol === 'tcp')
-        .map(({ target }) => target),
-    );
-    const isServing =
+    const isRouted =
       extension.host !== undefined ||
-      published.size === 1 ||
-      (published.size > 1 && extension.port !== undefined);
+      context.routes.some((route) => (route.closed ?? route.redirect) === undefined);
+    const isServing = isRouted || isPortPublished(context);
     const isDisabled = check.disable === true || check.test?.[0] === 'NONE';
     const port = isServing && !isDisabled ? mainPortOf(context) : undefined;
     const probes =
       port === undefined ? {} : { readinessProbe: { tcpSocket: { port }, periodSeconds: 1 } };
-    return { probes, readyTimeoutMs: LISTEN_TIMEOUT_MS };
+    const isGuessed = port !== undefined && !isRouted && extension.port === undefined;
+    return { probes, readyTimeoutMs: LISTEN_TIMEOUT_MS, isGuessed };
   }
   const periodSeconds = secondsOf(check.interval) ?? DEFAULTS.interval;
   const timeoutSeconds = secondsOf(check.timeout) ?? DEFAULTS.timeout;

@@ -139,11 +139,19 @@ export function mountsOf(context: ServiceContext, options: MountOptions): Mounts
     ...(service.volumes ?? []).map(({ target }) => target),
     ...given.map(({ mount }) => mount.mountPath),
   ];
+  const emptyFolders = given
+    .flatMap((one) => one.emptyFolders ?? [])
+    .filter((path) => !taken.some((other) => `${containerPath(other)}/`.startsWith(`${path}/`)))
+    .map((mountPath): Mounted => ({
+      source: { emptyDir: {} },
+      mount: { mountPath, readOnly: true },
+    }));
   const all = [
     ...given,
     ...imageVolumes(context, taken).flatMap(
       (one) => anonymousMount(context, one, options.update) ?? [],
     ),
+    ...emptyFolders,
   ];
   // A pod names each claim once, however often it mounts it.
   const named = all.map((one, index) => ({

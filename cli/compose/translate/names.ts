@@ -2,8 +2,9 @@
 
 import { createHash } from 'node:crypto';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
+import { COMPOSE_PROJECT_LABEL } from '../../../actors/index.ts';
 
-export const PROJECT_LABEL = 'skein.dev/compose-project';
+export const PROJECT_LABEL: string = COMPOSE_PROJECT_LABEL;
 export const SERVICE_LABEL = 'skein.dev/compose-service';
 /** A hash of the pod template, which tells new pods from old ones. */
 export const REVISION_LABEL = 'skein.dev/compose-revision';

@@ -1,8 +1,9 @@
 // The pod of `skein compose run`: a service's container with another command, which gets none of its traffic. Pure.
 
-import type { Container, PodSpec } from 'kubernetes-types/core/v1.d.ts';
+import type { Container, PodSpec, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
 import { literal } from './container.ts';
 import type { AppService, KubeObject } from './context.ts';
+import { containerPath } from './extension.ts';
 import { compact, objectName, REVISION_LABEL, SERVICE_LABEL } from './names.ts';
 import { templateOf } from './workload.ts';
 
@@ -16,6 +17,9 @@ export interface OneOff {
   readonly command: readonly string[];
   readonly environment: readonly (readonly [name: string, value: string])[];
   readonly workingDir: string | undefined;
+  readonly labels?: Readonly<Record<string, string>>;
+  /** Paths in the container that get an empty folder in place of the service's mount. */
+  readonly scratchPaths?: readonly string[];
   readonly stdin: boolean;
   readonly tty: boolean;
 }
@@ -45,8 +49,15 @@ export function oneOffPod(service: AppService, run: OneOff): KubeObject {
     ...own
   } = spec.containers[0]!;
   const isOwnCommand = run.command.length === 0 && run.entrypoint === undefined;
+  const scratch = (run.scratchPaths ?? []).map((mountPath, index) => ({
+    name: `run-${index}`,
+    mountPath,
+  }));
+  const isReplaced = ({ mountPath }: VolumeMount): boolean =>
+    scratch.some((one) => one.mountPath === containerPath(mountPath));
   const container = compact<Container>({
     ...own,
+    volumeMounts: [...(own.volumeMounts ?? []).filter((mount) => !isReplaced(mount)), ...scratch],
     command: run.entrypoint === undefined ? own.command : [literal(run.entrypoint)],
     args: isOwnCommand ? own.args : run.command.map(literal),
     env: [
@@ -69,9 +80,14 @@ export function oneOffPod(service: AppService, run: OneOff): KubeObject {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: run.name, labels: { ...Object.fromEntries(labels), [ONE_OFF]: 'true' } },
+    metadata: compact({
+      name: run.name,
+      labels: { ...Object.fromEntries(labels), [ONE_OFF]: 'true' },
+      annotations: { ...run.labels },
+    }),
     spec: {
       ...settings,
+      volumes: [...(spec.volumes ?? []), ...scratch.map(({ name }) => ({ name, emptyDir: {} }))],
       containers: [container],
       restartPolicy: 'Never',
       // The Services of a project that 0.3.0 deployed select the pod. Nothing sets this condition, so it is no endpoint.

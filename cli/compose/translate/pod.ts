@@ -16,6 +16,8 @@ const DEFAULT_SYSCTLS = {
   'net.ipv4.ping_group_range': '0 2147483647',
 } as const;
 
+const SUBDOMAIN = /^(?=.{1,64}$)[a-z\d]([-a-z\d]*[a-z\d])?(\.[a-z\d]([-a-z\d]*[a-z\d])?)*$/;
+
 const NODE_LABELS: Readonly<Record<string, string>> = {
   'node.hostname': 'kubernetes.io/hostname',
   'node.platform.os': 'kubernetes.io/os',
@@ -67,7 +69,27 @@ function nodeRequirements(context: ServiceContext): NodeSelectorRequirement[] {
   return [...fileRequirements(context), ...(ofImage === undefined ? [] : [ofImage])];
 }
 
-function nameResolution({ service, warn, error }: ServiceContext): Partial<PodSpec> {
+/** `hostname` takes only one label of a name. */
+function hostNameOf({ service, asInRelease, warn }: ServiceContext): Partial<PodSpec> {
+  const { hostname: given, domainname, network_mode: mode } = service;
+  if (domainname && !given) warn(['domainname'], 'has no effect without `hostname`');
+  if (!given) return {};
+  const hostname = objectName(given.split('.')[0]!);
+  const whole = given.toLowerCase();
+  const isWhole =
+    whole !== hostname && SUBDOMAIN.test(whole) && mode !== 'host' && asInRelease === undefined;
+  if (mode === 'host')
+    warn(['hostname'], "has no effect: in the host's network, the service has the machine's name");
+  else if (!SUBDOMAIN.test(whole))
+    warn(
+      ['hostname'],
+      `becomes ${hostname}: a host name has up to 64 letters, digits, dots and "-"`,
+    );
+  return { hostname, ...(isWhole && { hostnameOverride: whole }) };
+}
+
+function nameResolution(context: ServiceContext): Partial<PodSpec> {
+  const { service, warn, error } = context;
   const hosts = new Map<string, string[]>();
   for (const [index, entry] of (service.extra_hosts ?? []).entries()) {
     const [, host = '', ip = ''] = /^([^=:]+)[=:]\[?(.*?)\]?$/.exec(entry) ?? [];
@@ -85,7 +107,7 @@ function nameResolution({ service, warn, error }: ServiceContext): Partial<PodSp
     return compact<{ name: string; value?: string }>({ name, value });
   });
   return compact<Partial<PodSpec>>({
-    hostname: service.hostname && objectName(service.hostname.split('.')[0]!),
+    ...hostNameOf(context),
     hostAliases: [...hosts].map(([ip, hostnames]) => ({ ip, hostnames })),
     dnsConfig: compact({ searches: service.dns_search?.slice(), options }),
   });
@@ -125,7 +147,7 @@ export function podSettingsOf(context: ServiceContext): Partial<PodSpec> {
   const matchExpressions = nodeRequirements(context);
   const required = { nodeSelectorTerms: [{ matchExpressions }] };
   const sysctls = {
-    ...(!hostNetwork && !context.isAsIn030 && DEFAULT_SYSCTLS),
+    ...(!hostNetwork && context.asInRelease !== '0.3.0' && DEFAULT_SYSCTLS),
     ...service.sysctls,
   };
   const { stop_grace_period: grace } = service;

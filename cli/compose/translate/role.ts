@@ -1,11 +1,12 @@
 // Decides whether a Compose service is a one-shot task or a long-running service. Pure.
 //
 // `restart: "no"` is Compose's default and does not say that a service ends, so it makes a task only of a service that
-// shows no sign of being a server.
+// shows no sign of being a server. That is a guess, which `observations.ts` corrects.
 
 import type { ComposeService } from '../project.ts';
 import type { ServiceContext } from './context.ts';
 import { SERVICE_LABEL } from './names.ts';
+import { keepsRunning } from './observations.ts';
 import { hasCondition } from '../../client/common-fields.ts';
 
 /** A command that starts a well-known database or broker, directly or as the last step of a script. */
@@ -15,8 +16,8 @@ const DATABASE_COMMAND =
 const declaresServer = ({ ports = [], expose = [], healthcheck }: ComposeService): boolean =>
   ports.length + expose.length > 0 || healthcheck !== undefined;
 
-export const isServer = ({ service, extension }: ServiceContext): boolean =>
-  declaresServer(service) || extension.host !== undefined;
+export const isServer = ({ service, extension, routes }: ServiceContext): boolean =>
+  declaresServer(service) || extension.host !== undefined || routes.length > 0;
 
 const neverRestarts = ({ restart, deploy }: ComposeService): boolean =>
   restart === 'no' || deploy?.restart_policy?.condition === 'none';
@@ -63,15 +64,26 @@ const isDeployedAsServer = ({ deployed = [], name, service }: ServiceContext): b
     ({ kind, metadata }) => kind === 'Deployment' && metadata.labels?.[SERVICE_LABEL] === name,
   );
 
+/** Whether the file says that the service runs to completion; undefined if it does not say. */
+function statedAsTask(context: ServiceContext): boolean | undefined {
+  const { service, extension } = context;
+  if (service.triggers !== undefined) return true;
+  const isAwaited = awaitedConditions(context).includes('service_completed_successfully');
+  return extension.job ?? (isAwaited || service.deploy?.mode === 'replicated-job' || undefined);
+}
+
+/** Whether nothing but `restart` suggests that this task ends. */
+export const isGuessedTask = (context: ServiceContext): boolean =>
+  statedAsTask(context) === undefined && !hasCompletedBefore(context) && isOneShot(context);
+
 /** Whether the service runs to completion. */
 export function isOneShot(context: ServiceContext): boolean {
-  const { service, extension } = context;
+  const { service } = context;
   const conditions = awaitedConditions(context);
-  if (extension.job !== undefined) return extension.job;
-  if (conditions.includes('service_completed_successfully')) return true;
-  if (service.deploy?.mode === 'replicated-job') return true;
+  const stated = statedAsTask(context);
+  if (stated !== undefined) return stated;
   if (!neverRestarts(service) || isServer(context)) return false;
   if (conditions.includes('service_healthy') || runsServerProgram(context)) return false;
-  if (isDeployedAsServer(context)) return false;
+  if (isDeployedAsServer(context) || keepsRunning(context)) return false;
   return hasCompletedBefore(context) || !(looksLikeDatabase(context) || isProjectPolicy(context));
 }

@@ -19,6 +19,8 @@ export interface ServiceImage {
   readonly volumes?: readonly string[];
   /** Whether the Dockerfile has EXPOSE. */
   readonly exposesPorts?: true;
+  /** The TCP ports of EXPOSE, lowest first. The records of 0.4.0 lack them. */
+  readonly ports?: readonly number[];
   /** Set if the image runs on only some of the cluster's machines. */
   readonly architectures?: readonly string[];
   /** The IDs of the users and groups that the project names, by `accountKey`. */
@@ -27,14 +29,12 @@ export interface ServiceImage {
   readonly pullSecret?: string;
 }
 
-export function declaredBy({
-  Healthcheck: check,
-  Volumes,
-  ExposedPorts,
-}: ImageConfig): Pick<ServiceImage, 'healthcheck' | 'volumes' | 'exposesPorts'> {
+type Declared = Pick<ServiceImage, 'healthcheck' | 'volumes' | 'exposesPorts' | 'ports'>;
+
+export function declaredBy({ Healthcheck: check, Volumes, ExposedPorts }: ImageConfig): Declared {
   const duration = (ns: number | undefined): string | undefined =>
     ns ? `${Math.ceil(ns / 1e6)}ms` : undefined;
-  return compact<Pick<ServiceImage, 'healthcheck' | 'volumes' | 'exposesPorts'>>({
+  return compact<Declared>({
     healthcheck: compact<ComposeHealthcheck>({
       test: check?.Test ?? undefined,
       interval: duration(check?.Interval),
@@ -45,6 +45,10 @@ export function declaredBy({
     }),
     volumes: Object.keys(Volumes ?? {}).sort(),
     exposesPorts: Object.keys(ExposedPorts ?? {}).length > 0 || undefined,
+    ports: Object.keys(ExposedPorts ?? {})
+      .filter((port) => !port.endsWith('/udp'))
+      .map((port) => Number.parseInt(port, 10))
+      .sort((a, b) => a - b),
   });
 }
 

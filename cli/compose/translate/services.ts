@@ -1,26 +1,46 @@
-// Translates how a Compose service is reached: its names inside the project, its published ports and its host names.
+// Translates how a Compose service is reached: its names inside the project, and its published ports.
 
 import type { ServicePort } from 'kubernetes-types/core/v1.d.ts';
-import type { ComposePort } from '../project.ts';
+import type { ComposePort, ComposeService } from '../project.ts';
 import type { KubeObject, ServiceContext } from './context.ts';
 import { EXTENSION } from './extension.ts';
-import { compact, hashOf, isServiceName, metadataOf, objectName, selectorOf } from './names.ts';
-import { declaredPorts, MAIN_PORT, mainPortOf } from './ports.ts';
+import { compact, isServiceName, metadataOf, selectorOf } from './names.ts';
+import {
+  DATABASE_PORTS,
+  declaredPorts,
+  MAIN_PORT,
+  mainPortOf,
+  NOT_HTTP,
+  passthroughPortsOf,
+} from './ports.ts';
 
-/** Well-known ports of other protocols. Any other TCP port is shown as an HTTP URL. */
-const NOT_HTTP = new Set([
-  21, 22, 25, 53, 143, 389, 465, 587, 993, 1433, 1883, 3306, 4222, 5432, 5672, 6379, 9092, 9229,
-  11_211, 27_017,
-]);
+/** SMTP and DNS, whose servers commonly relay for private addresses. */
+const TRUSTS_ADDRESSES = new Set([25, 53]);
+
+const fullHostName = ({ hostname, domainname }: ComposeService): readonly string[] =>
+  hostname && domainname ? [`${hostname}.${domainname}`] : [];
 
 /** The other names that Compose gives a service, in lower case. */
-export function aliasesOf({ key, name, service, project }: ServiceContext): readonly string[] {
+export function aliasesOf({
+  key,
+  name,
+  service,
+  project,
+  asInRelease,
+}: ServiceContext): readonly string[] {
   const { services } = project.model;
   const linked = Object.values(services)
     .flatMap(({ links = [] }) => links.map((link) => link.split(':')))
     .flatMap(([target, alias]) => (target === key ? (alias ?? []) : []));
   const declared = Object.values(service.networks ?? {}).flatMap((one) => one?.aliases ?? []);
-  const all = [key, service.container_name ?? key, service.hostname ?? key, ...declared, ...linked];
+  const all = [
+    key,
+    service.container_name ?? key,
+    service.hostname ?? key,
+    ...(asInRelease === undefined ? fullHostName(service) : []),
+    ...declared,
+    ...linked,
+  ];
   return [...new Set(all.map((alias) => alias.toLowerCase()))].filter((alias) => alias !== name);
 }
 
@@ -77,11 +97,16 @@ export function internalServices(
 }
 
 const isLoopback = (address = ''): boolean => address.startsWith('127.') || address === '::1';
-const isAnyAddress = (address = ''): boolean => ['', '0.0.0.0', '::'].includes(address);
+export const isAnyAddress = (address = ''): boolean => ['', '0.0.0.0', '::'].includes(address);
 
 /** The Ingress takes the place of a published main port, which would bypass TLS. */
-const isBehindIngress = (context: ServiceContext, { target, protocol }: ComposePort): boolean =>
-  context.extension.host !== undefined && protocol === 'tcp' && target === mainPortOf(context);
+function isBehindIngress(context: ServiceContext, { target, protocol }: ComposePort): boolean {
+  const { host, tls } = context.extension;
+  if (host === undefined) return false;
+  // That includes the UDP port of HTTP/3, which only one service of a cluster could have.
+  if (tls === 'passthrough') return Object.values(passthroughPortsOf(context)).includes(target);
+  return protocol === 'tcp' && target === mainPortOf(context);
+}
 
 /** The ports that anyone may reach through a Service. */
 export const publishedPorts = (context: ServiceContext): readonly ComposePort[] =>
@@ -103,7 +128,7 @@ function reportBoundPorts(context: ServiceContext): void {
     if (isAnyAddress(port.host_ip) || isBehindIngress(context, port)) continue;
     const forward = `skein port-forward -n ${context.namespace} deploy/${context.name} ${port.target}`;
     const advice = isLoopback(port.host_ip)
-      ? `in place of a reverse proxy, set ${EXTENSION}.host; or reach it with \`${forward}\`${hostNetworkAdvice(context, port)}`
+      ? `in place of a reverse proxy, set ${EXTENSION}.host, with \`port: ${port.target}\`; or reach it with \`${forward}\`${hostNetworkAdvice(context, port)}`
       : 'remove the address to publish it on all machines';
     context.warn(
       ['ports', index],
@@ -133,6 +158,8 @@ function servicePortOf(context: ServiceContext, given: ComposePort): ServicePort
 /** Ports without a published number get node ports, as Docker gives them random ports. */
 function publishingServices(context: ServiceContext): readonly KubeObject[] {
   const selector = podSelector(context);
+  const policy =
+    context.extension.client_address === true ? { externalTrafficPolicy: 'Local' } : {};
   const typeOf = ({ published }: ComposePort): string =>
     Number.parseInt(published ?? '', 10) > 0 ? 'LoadBalancer' : 'NodePort';
   return (
@@ -147,42 +174,37 @@ function publishingServices(context: ServiceContext): readonly KubeObject[] {
     // A file may bind one port for IPv4 and for IPv6.
     const ports = [...new Map(all.map((port) => [port.name, port])).values()];
     if (ports.length === 0) return [];
-    const object = serviceObject(context, `${context.name}-${suffix}`, { type, selector, ports });
+    const object = serviceObject(context, `${context.name}-${suffix}`, {
+      type,
+      selector,
+      ports,
+      ...policy,
+    });
     return [{ ...object, metadata: { ...object.metadata, annotations: UNREADY_FALLBACK } }];
   });
 }
 
-function ingressOf(context: ServiceContext): readonly KubeObject[] {
-  const { host: hosts = [], path = '/', tls = true } = context.extension;
-  if (hosts.length === 0) {
-    for (const key of ['path', 'tls'] as const)
-      if (key in context.extension) context.warn([EXTENSION, key], 'has no effect without `host`');
-    return [];
+/** What anyone can do with a published port that the user may not expect. */
+function reportPublicPorts(context: ServiceContext): void {
+  const published = publishedPorts(context);
+  for (const [index, port] of (context.service.ports ?? []).entries()) {
+    if (!published.includes(port)) continue;
+    if (DATABASE_PORTS.has(port.target))
+      context.warn(
+        ['ports', index],
+        `opens port ${port.target}, that of a database, to anyone who can reach a machine. Remove it: other services need no published port, and \`skein port-forward\` reaches it from your computer`,
+      );
+    if (TRUSTS_ADDRESSES.has(port.target) && context.extension.client_address === undefined)
+      context.warn(
+        ['ports', index],
+        `shows some clients with a private address, which a mail or DNS server may trust: set ${EXTENSION}.client_address: true, and point the DNS name at the machine that runs the service`,
+      );
   }
-  if (mainPortOf(context) === undefined)
-    context.error([EXTENSION, 'host'], `needs the port that serves HTTP: add ${EXTENSION}.port`);
-  const backend = { service: { name: context.name, port: { name: MAIN_PORT } } };
-  const certificates = hosts.map((host) => ({
-    hosts: [host],
-    secretName: `${objectName(host)}-tls-${hashOf(host).slice(0, 4)}`,
-  }));
-  return [
-    {
-      apiVersion: 'networking.k8s.io/v1',
-      kind: 'Ingress',
-      metadata: metadataOf(context, context.name),
-      spec: compact({
-        tls: tls ? certificates : undefined,
-        rules: hosts.map((host) => ({
-          host,
-          http: { paths: [{ path, pathType: 'Prefix', backend }] },
-        })),
-      }),
-    },
-  ];
 }
 
-export function routesOf(context: ServiceContext): readonly KubeObject[] {
+/** The Services that publish the service's ports. */
+export function publishingOf(context: ServiceContext): readonly KubeObject[] {
   reportBoundPorts(context);
-  return [...ingressOf(context), ...publishingServices(context)];
+  reportPublicPorts(context);
+  return publishingServices(context);
 }

@@ -40,10 +40,10 @@ const DEPLOY: Rule = {
 
 const SERVICE: Rule = {
   ...honoured(
-    `${EXTENSION} annotations cap_add cap_drop command container_name cpus depends_on dns dns_opt dns_search ` +
+    `${EXTENSION} annotations cap_add cap_drop command container_name cpus depends_on dns dns_opt dns_search domainname ` +
       'entrypoint environment expose extra_hosts group_add healthcheck hostname image init ipc labels links ' +
       'mem_limit mem_reservation network_mode pid platform privileged profiles pull_policy read_only restart ' +
-      'scale security_opt shm_size stdin_open stop_grace_period sysctls tmpfs tty user working_dir',
+      'scale triggers security_opt shm_size stdin_open stop_grace_period sysctls tmpfs tty user working_dir',
   ),
   build: honoured(BUILD_KEYS.join(' ')),
   deploy: DEPLOY,

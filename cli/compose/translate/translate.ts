@@ -1,6 +1,7 @@
 // Translates a Compose project into Kubernetes objects. Pure.
 
 import type { Container, PodSpec } from 'kubernetes-types/core/v1.d.ts';
+import { hasCondition } from '../../client/common-fields.ts';
 import type { ComposeModel, KeyPath } from '../project.ts';
 import type { Update } from './anonymous-volumes.ts';
 import { claimNameOf, namedClaimOf } from './claims.ts';
@@ -23,10 +24,13 @@ import { mountsOf, type Mounts } from './mounts.ts';
 import { compact, metadataOf, objectName } from './names.ts';
 import { policyOf } from './networks.ts';
 import { podSettingsOf } from './pod.ts';
-import { aliasesOf, internalServices, routesOf } from './services.ts';
+import { httpRoutesOf } from './http-routes.ts';
+import { withoutDockerClients } from './proxy/docker-clients.ts';
+import { handOver, type Handover } from './proxy/handover.ts';
+import { aliasesOf, internalServices, publishingOf } from './services.ts';
 import { reportUnsupportedKeys } from './supported-keys.ts';
-import { isOneShot } from './role.ts';
-import { revisionOf, templateOf, workloadOf } from './workload.ts';
+import { isGuessedTask, isOneShot } from './role.ts';
+import { revisionOf, workloadsOf } from './workload.ts';
 
 const pathText = (path: KeyPath): string =>
   path
@@ -46,12 +50,30 @@ export function inStartOrder({ services }: ComposeModel): readonly string[] {
   return [...ordered];
 }
 
-function contextOf(input: TranslationInput, key: string, reporter: Reporter): ServiceContext {
+function contextOf(
+  input: TranslationInput,
+  key: string,
+  reporter: Reporter,
+  handover: Handover,
+): ServiceContext {
   const service = input.project.model.services[key]!;
   const warn: Reporter['warn'] = (path, text) => reporter.warn(['services', key, ...path], text);
   const error: Reporter['error'] = (path, text) => reporter.error(['services', key, ...path], text);
   const extension = extensionOf('service', service, error);
-  return { ...input, key, name: objectName(key), service, extension, warn, error };
+  const routes = handover.routes.filter(
+    (route) => route.service === key && extension.host === undefined,
+  );
+  return {
+    ...input,
+    key,
+    name: objectName(key),
+    service,
+    extension,
+    handover,
+    routes,
+    warn,
+    error,
+  };
 }
 
 function dependenciesOf(
@@ -90,13 +112,33 @@ function asIn030(context: ServiceContext): ServiceContext | undefined {
   const { key, service, images } = context;
   const { isAdopted, isUnexamined, volumes = [] } = images.get(key) ?? {};
   if (service.build !== undefined || !images.has(key) || isUnexamined)
-    return { ...context, isAsIn030: true };
+    return { ...context, asInRelease: '0.3.0' };
   const unresolved = new Map([...images, [key, { name: service.image!, volumes }]]);
-  return isAdopted && { ...context, images: unresolved, isAsIn030: true };
+  return isAdopted && { ...context, images: unresolved, asInRelease: '0.3.0' };
+}
+
+const silenced = (context: ServiceContext): ServiceContext => ({
+  ...context,
+  warn: () => undefined,
+  error: () => undefined,
+});
+
+const isDown = (workload: KubeObject): boolean =>
+  workload.kind === 'Job'
+    ? hasCondition(workload, 'Failed')
+    : workload.kind !== 'CronJob' &&
+      workload.spec?.replicas !== 0 &&
+      !(workload.status?.availableReplicas ?? workload.status?.numberAvailable);
+
+function guessOf(context: ServiceContext): AppService['guess'] {
+  if (isOneShot(context)) return isGuessedTask(context) ? 'ends' : undefined;
+  return healthOf(context).isGuessed === true ? 'listens' : undefined;
 }
 
 interface Workload {
   readonly workload: KubeObject;
+  /** The CronJobs of a job's further schedules. */
+  readonly further: readonly KubeObject[];
   readonly mounts: Mounts;
 }
 
@@ -117,16 +159,26 @@ function workloadWithMounts(
     const claims = [...mounts.claims, ...mounts.external];
     const containers = [compact<Container>({ ...process, volumeMounts, ...healthOf(own).probes })];
     const spec = compact<PodSpec>({ containers, volumes, ...podSettingsOf(own) });
-    return { mounts, workload: workloadOf(own, { spec, claims, restartsWith }) };
+    const [workload, ...further] = workloadsOf(own, { spec, claims, restartsWith });
+    return { mounts, workload: workload!, further };
   };
   const deployed = deployedWorkloads(context).map(revisionOf);
-  const silent = { ...context, warn: (): void => undefined, error: (): void => undefined };
+  const silent = silenced(context);
   const unchanged = build(silent, 'none');
   if (deployed.includes(revisionOf(unchanged.workload))) return build(context, 'none');
-  // What this release adds to a pod is no reason to replace one that has such files, or may have them.
-  const losesFiles =
-    context.images.get(context.key)?.isUnexamined === true ||
+  // A task of 0.4.0 does not run again, and a working service does not restart, for what this release adds to a pod.
+  const asIn040 = build({ ...silent, asInRelease: '0.4.0' }, 'none');
+  const running = deployedWorkloads(context).find(
+    (one) => revisionOf(one) === revisionOf(asIn040.workload),
+  );
+  const losesAnonymousFiles =
     build(silent, 'wanted').mounts.anonymousClaims.length > unchanged.mounts.anonymousClaims.length;
+  const mayReplace =
+    context.recreated?.includes(context.key) === true || (running !== undefined && isDown(running));
+  if (running !== undefined && (losesAnonymousFiles || !mayReplace))
+    return build({ ...context, asInRelease: '0.4.0' }, 'none');
+  // What a later release adds to a pod is no reason to replace one that has such files, or may have them.
+  const losesFiles = context.images.get(context.key)?.isUnexamined === true || losesAnonymousFiles;
   const released = losesFiles ? asIn030(silent) : undefined;
   const process = released && containerOf(released).container;
   if (released && deployed.includes(revisionOf(build(released, 'none', process).workload)))
@@ -140,31 +192,46 @@ function servicesOf(
 ): readonly AppService[] {
   const owners = new Map([...contexts.values()].map(({ name, key }) => [name, key]));
   const done = new Map<string, AppService>();
-  for (const context of contexts.values()) {
-    const { key, name, service } = context;
-    const { container, objects } = containerOf(context);
-    const { readyTimeoutMs } = healthOf(context);
+  for (const given of contexts.values()) {
+    const { key, name, service } = given;
     const restartsWith = Object.entries(service.depends_on ?? {})
       .filter(([other, { restart }]) => restart === true && done.has(other))
       .map(([other]) => revisionOf(done.get(other)!.workload));
-    const { workload, mounts } = workloadWithMounts(context, container, restartsWith, folders);
+    const silent = silenced(given);
+    const asIs = workloadWithMounts(silent, containerOf(silent).container, restartsWith, folders);
+    const isChanged = !deployedWorkloads(given).map(revisionOf).includes(revisionOf(asIs.workload));
+    const context = { ...given, isChanged };
+    const { container, objects } = containerOf(context);
+    const { readyTimeoutMs } = healthOf(context);
+    const { workload, further, mounts } = workloadWithMounts(
+      context,
+      container,
+      restartsWith,
+      folders,
+    );
     const { uploads, claims, anonymousClaims, binds } = mounts;
     const names =
       isOneShot(context) && !container.ports
         ? []
         : internalServices(context, ownAliases(context, owners));
+    const http = httpRoutesOf(context);
     done.set(key, {
       key,
       name,
       workload,
-      prerequisites: [...distinct([...objects, ...uploads]), ...names, ...policyOf(context)],
-      routes: routesOf(context),
+      prerequisites: [
+        ...distinct([...objects, ...uploads, ...http.uploads]),
+        ...names,
+        ...policyOf(context),
+      ],
+      routes: [...http.ingresses, ...publishingOf(context), ...further],
       claims,
       anonymousClaims,
       binds,
       machine: context.extension.machine,
       dependencies: dependenciesOf(context, contexts),
       readyTimeoutMs,
+      guess: guessOf(context),
     });
   }
   return [...done.values()];
@@ -200,12 +267,15 @@ function reportCollisions(
   }
 }
 
-export function translateProject(input: TranslationInput): Application {
-  const { model, locate, inactiveServices, declaredVolumes } = input.project;
+export function translateProject(given: TranslationInput): Application {
+  const input = { ...given, project: withoutDockerClients(given.project) };
+  const { model, locate, inactiveServices, declaredVolumes, leftOut } = input.project;
   const warnings = new Set(input.project.warnings);
   const errors = new Set<string>();
-  const sentence = (path: KeyPath, text: string): string =>
-    `${locate(path)}: ${pathText(path)} ${text}.`;
+  const sentence = (path: KeyPath, text: string): string => {
+    const isJob = path[0] === 'services' && model.services[path[1]!]?.triggers !== undefined;
+    return `${locate(path)}: ${pathText(isJob ? path.with(0, 'jobs') : path)} ${text}.`;
+  };
   const reporter: Reporter = {
     warn: (path, text) => void warnings.add(sentence(path, text)),
     error: (path, text) => void errors.add(sentence(path, text)),
@@ -219,18 +289,12 @@ export function translateProject(input: TranslationInput): Application {
       );
   }
   const { zones = [], survive } = extensionOf('project', model, reporter.error);
+  const handover = handOver(input, reporter);
   const contexts = new Map(
-    inStartOrder(model).map((key) => [key, contextOf(input, key, reporter)]),
+    inStartOrder(model).map((key) => [key, contextOf(input, key, reporter, handover)]),
   );
   const folders = dataFoldersOf(input, [...contexts.values()]);
   const services = servicesOf(contexts, folders);
-  for (const { key, workload } of zones.length > 1 || survive === 'zone' ? services : []) {
-    if (workload.kind !== 'Job' && templateOf(workload).spec!.containers[0]!.ports === undefined)
-      reporter.warn(
-        ['services', key],
-        'has no `expose`, and other zones reach only declared ports',
-      );
-  }
   const named = Object.keys(model.volumes ?? {}).flatMap((key) => {
     const claim = namedClaimOf(input, key, reporter);
     return claim === undefined ? [] : [[['volumes', key], claim] as const];
@@ -256,6 +320,7 @@ export function translateProject(input: TranslationInput): Application {
     survive,
     inactiveServices: inactiveServices.map(objectName),
     declaredClaims: Object.keys(declaredVolumes).map((key) => claimNameOf(input.project, key)),
+    leftOut,
     warnings: [...warnings],
     errors: [...errors],
   };

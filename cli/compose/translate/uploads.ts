@@ -3,7 +3,7 @@
 // Each object is named after its content, so a change starts a rollout, and a rollback finds the old content.
 
 import { isUtf8 } from 'node:buffer';
-import { basename } from 'node:path';
+import { basename, posix } from 'node:path';
 import type { ComposeFile, ComposeFileMount, KeyPath } from '../project.ts';
 import type { LocalContent, LocalFile, Mounted, ServiceContext } from './context.ts';
 import { UPLOAD_LIMIT } from './context.ts';
@@ -14,6 +14,10 @@ type Kind = 'ConfigMap' | 'Secret';
 
 const READABLE = 0o444;
 const EXECUTABLE = 0o555;
+/** The usual modes of a user's files have it, and programs that copy a file keep its mode. */
+const OWNER_WRITES = 0o200;
+/** The top of a ConfigMap's volume has links and a second copy of each file, so a folder is mounted from below it. */
+const FOLDER = 'files';
 
 export const LIMIT_TEXT = `${UPLOAD_LIMIT.bytes / 1e6} MB or ${UPLOAD_LIMIT.files} files`;
 
@@ -31,14 +35,15 @@ function upload(
   context: ServiceContext,
   kind: Kind,
   files: readonly LocalFile[],
-  mode?: number,
+  { mode, folder = '' }: { readonly mode?: number; readonly folder?: string },
 ): Pick<Mounted, 'source' | 'object'> {
   const entries = files.map(({ path, bytes, isExecutable }, index) => {
     const isText = kind === 'ConfigMap' && isUtf8(bytes) && !bytes.includes(0);
     return {
       key: /^\w[-\w.]{0,200}$/.test(path) ? path : `-${index}-${objectName(basename(path))}`,
       path,
-      mode: mode ?? (isExecutable ? EXECUTABLE : READABLE),
+      mode:
+        mode ?? (isExecutable ? EXECUTABLE : READABLE) | (context.asInRelease ? 0 : OWNER_WRITES),
       field: isText || kind === 'Secret' ? 'data' : 'binaryData',
       value: Buffer.from(bytes).toString(isText ? 'utf8' : 'base64'),
     };
@@ -49,7 +54,11 @@ function upload(
     );
   const content = compact({ data: valuesOf('data'), binaryData: valuesOf('binaryData') });
   const name = `${context.name}-${kind === 'Secret' ? 'secret' : 'files'}-${hashOf(content)}`;
-  const items = entries.map(({ key, path, mode: own }) => ({ key, path, mode: own }));
+  const items = entries.map(({ key, path, mode: own }) => ({
+    key,
+    path: posix.join(folder, path),
+    mode: own,
+  }));
   return {
     source: sourceOf(kind, name, items),
     object: { apiVersion: 'v1', kind, metadata: metadataOf(context, name), ...content },
@@ -65,10 +74,13 @@ export function uploadedMount(
   content: Extract<LocalContent, { readonly files: unknown }>,
   target: string,
 ): Mounted {
-  const subPath = content.type === 'file' ? content.files[0]!.path : undefined;
+  const { type, files, emptyFolders = [] } = content;
+  const folder = type === 'directory' && context.asInRelease === undefined ? FOLDER : '';
+  const subPath = type === 'file' ? files[0]!.path : folder || undefined;
   return {
-    ...upload(context, content.files.some(isConfidential) ? 'Secret' : 'ConfigMap', content.files),
+    ...upload(context, files.some(isConfidential) ? 'Secret' : 'ConfigMap', files, { folder }),
     mount: compact({ mountPath: target, subPath, readOnly: true }),
+    emptyFolders: folder === '' ? [] : emptyFolders.map((path) => posix.join(target, path)),
   };
 }
 
@@ -114,5 +126,8 @@ export function fileMount(
     context.error(at, `needs ${source}, but ${bytes}`);
     return undefined;
   }
-  return { ...upload(context, kind, [{ path: source, bytes, isExecutable: false }], bits), mount };
+  return {
+    ...upload(context, kind, [{ path: source, bytes, isExecutable: false }], { mode: bits }),
+    mount,
+  };
 }

@@ -1,14 +1,19 @@
-// Translates a Compose service into a Deployment, a DaemonSet or a Job.
+// Translates a Compose service into a Deployment, a DaemonSet, a Job or CronJobs.
 
 import type { DeploymentStrategy } from 'kubernetes-types/apps/v1.d.ts';
 import type { PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
-import { hookAnnotation, MAY_COMPLETE } from '../../../actors/index.ts';
+import { AT_START, hookAnnotation, MAY_COMPLETE } from '../../../actors/index.ts';
 import type { KeyPath } from '../project.ts';
 import type { ClaimMount, KubeObject, ServiceContext } from './context.ts';
+import { cronJobsOf } from './cron-jobs.ts';
+import { deployedWorkloads } from './deployed.ts';
 import { EXTENSION } from './extension.ts';
 import { compact, hashOf, metadataOf, REVISION_LABEL, selectorOf } from './names.ts';
 import { networkLabels } from './networks.ts';
 import { deviceAnnotations } from './host-mounts.ts';
+import { keepsRunning, OBSERVATIONS, OBSERVED } from './observations.ts';
+import { replacesProxy } from './proxy/docker-clients.ts';
+import { isProxyLabel } from './proxy/handover.ts';
 import { isOneShot, isServer } from './role.ts';
 import { aliasesOf } from './services.ts';
 
@@ -20,39 +25,62 @@ const MIN_READY_SECONDS = 3;
 const JOB_RETRIES = 6;
 const ANNOTATION_KEY = /^([a-z\d]([-a-z\d.]*[a-z\d])?\/)?[a-z\d]([-\w.]{0,61}[a-z\d])?$/i;
 
+/**
+ * Ports only suggest a server. The first version may still end at once, as a task does. A version that follows a running
+ * one may not, since it would replace a working server.
+ */
+function mayEndAtStart(context: ServiceContext): boolean {
+  const { service, extension, routes, asInRelease } = context;
+  if ((service.healthcheck ?? extension.host ?? routes[0] ?? asInRelease) !== undefined)
+    return false;
+  return deployedWorkloads(context).every((workload) => {
+    const hasServed = (workload.status?.readyReplicas ?? workload.status?.numberReady ?? 0) > 0;
+    return (
+      templateOf(workload).metadata?.annotations?.[MAY_COMPLETE] === AT_START &&
+      !(hasServed && context.isChanged === true)
+    );
+  });
+}
+
 /** Under Compose, only `always` and `unless-stopped` restart a container that has exited with 0. */
-function mayComplete(context: ServiceContext): boolean {
+function completionOf(context: ServiceContext): string | undefined {
   const { restart, deploy } = context.service;
   const { condition } = deploy?.restart_policy ?? {};
   const isAlways =
     condition === undefined ? /^(always|unless-stopped)$/.test(restart ?? '') : condition === 'any';
-  return !isAlways && !isServer(context) && context.extension.job === undefined;
+  if (isAlways || context.extension.job !== undefined) return undefined;
+  if (!isServer(context)) return 'true';
+  return mayEndAtStart(context) ? AT_START : undefined;
 }
 
 /** What a long-running service needs beyond Kubernetes' rules, to behave as it does under Docker. */
 function behaviourOf(context: ServiceContext): Record<string, string> {
-  const { name, service } = context;
+  const { name, service, asInRelease } = context;
+  const [short = '', domain] = service.hostname?.toLowerCase().split('.') ?? [];
+  const names = [
+    name,
+    ...aliasesOf(context),
+    ...(domain !== undefined && asInRelease === undefined ? [short] : []),
+  ];
   // A name with `dnsrr` is used to find the other replicas.
   const isOwnName = service.deploy?.endpoint_mode !== 'dnsrr' && service.network_mode !== 'host';
   return compact<Record<string, string>>({
-    [MAY_COMPLETE]: mayComplete(context) ? 'true' : undefined,
+    [MAY_COMPLETE]: completionOf(context),
     // A health check that calls the service by name must reach its own container, and not the previous version.
-    'skein.dev/own-names': isOwnName ? [name, ...aliasesOf(context)].join() : undefined,
+    'skein.dev/own-names': isOwnName ? names.join() : undefined,
   });
 }
 
 /** Compose's labels may have any value, so they become annotations. */
 function annotationsOf(
-  { warn }: ServiceContext,
+  { warn, project }: ServiceContext,
   given: Readonly<Record<string, string>> | undefined,
   at: KeyPath,
 ): Record<string, string> {
-  const entries = Object.entries(given ?? {});
-  if (entries.some(([key]) => /^(traefik\.|caddy)/.test(key)))
-    warn(
-      at,
-      `configure a proxy that reads them from Docker: publish the service with ${EXTENSION}.host`,
-    );
+  // A proxy's labels may have password hashes, and a change of a route needs no new pod.
+  const entries = Object.entries(given ?? {}).filter(
+    ([key]) => !(replacesProxy(project.model) && isProxyLabel(key)),
+  );
   return Object.fromEntries(
     entries.filter(([key]) => {
       if (!ANNOTATION_KEY.test(key))
@@ -138,18 +166,21 @@ export interface PodParts {
   readonly restartsWith: readonly string[];
 }
 
-export function workloadOf(
-  context: ServiceContext,
-  { spec, claims, restartsWith }: PodParts,
-): KubeObject {
-  const { service, name, project, warn, error } = context;
-  const { mode, replicas = service.scale, labels } = service.deploy ?? {};
+/** Only a job with several schedules has more than one. */
+export function workloadsOf(context: ServiceContext, parts: PodParts): readonly KubeObject[] {
+  const template = podTemplateOf(context, parts);
+  if (context.service.triggers !== undefined) return cronJobsOf(context, template);
+  return [workloadOf(context, template, parts.claims)];
+}
+
+function podTemplateOf(context: ServiceContext, { spec, restartsWith }: PodParts): PodTemplateSpec {
+  const { service, name, project } = context;
   const { loadedDigest } = context.images.get(context.key) ?? {};
   const matchLabels = selectorOf(project.model.name, name);
   const annotations = {
     ...annotationsOf(context, service.labels, ['labels']),
     ...annotationsOf(context, service.annotations, ['annotations']),
-    ...(!isOneShot(context) && !context.isAsIn030 && behaviourOf(context)),
+    ...(!isOneShot(context) && context.asInRelease !== '0.3.0' && behaviourOf(context)),
     ...deviceAnnotations(context),
     ...backupHook(context),
     ...(loadedDigest !== undefined && { 'skein.dev/compose-image-digest': loadedDigest }),
@@ -160,6 +191,19 @@ export function workloadOf(
     labels: { app: name, ...podLabels, [REVISION_LABEL]: revision },
     annotations,
   });
+  return { metadata, spec };
+}
+
+function workloadOf(
+  context: ServiceContext,
+  pod: PodTemplateSpec,
+  claims: readonly ClaimMount[],
+): KubeObject {
+  const { service, name, project, warn, error } = context;
+  const { mode, replicas = service.scale, labels } = service.deploy ?? {};
+  const { metadata, spec } = pod as Required<PodTemplateSpec>;
+  const matchLabels = selectorOf(project.model.name, name);
+  const revision = metadata.labels![REVISION_LABEL]!;
   if (mode === 'global-job')
     error(['deploy', 'mode'], 'global-job is not supported: use replicated-job');
   if (isOneShot(context)) return jobOf(context, { metadata, spec }, replicas ?? 1);
@@ -172,7 +216,10 @@ export function workloadOf(
     kind: mode === 'global' ? 'DaemonSet' : 'Deployment',
     metadata: compact<KubeObject['metadata']>({
       ...metadataOf(context, name),
-      annotations: annotationsOf(context, labels, ['deploy', 'labels']),
+      annotations: {
+        ...annotationsOf(context, labels, ['deploy', 'labels']),
+        ...(keepsRunning(context) && { [OBSERVED]: OBSERVATIONS.ends }),
+      },
     }),
   };
   const rollout = compact({
@@ -201,8 +248,15 @@ export function workloadOf(
   return { ...common, spec: compact({ replicas, ...rollout, strategy, template }) };
 }
 
-export const templateOf = (workload: { readonly spec?: unknown }): PodTemplateSpec =>
-  (workload.spec as { readonly template: PodTemplateSpec }).template;
+interface TemplateHolder {
+  readonly template: PodTemplateSpec;
+  readonly jobTemplate?: { readonly spec: TemplateHolder };
+}
+
+export function templateOf(workload: { readonly spec?: unknown }): PodTemplateSpec {
+  const spec = workload.spec as TemplateHolder;
+  return (spec.jobTemplate?.spec ?? spec).template;
+}
 
 export const revisionOf = (workload: KubeObject): string =>
   templateOf(workload).metadata!.labels![REVISION_LABEL]!;

@@ -1,18 +1,12 @@
-// `skein cp`: copies files and directories to and from a container, as an archive that the container's `tar` handles.
+// `skein cp`: copies files and directories to and from a container.
 
-import { mkdirSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
-import { PassThrough, Writable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
-import { extract, pack, type ExtractOptions } from 'tar-fs';
-import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
-import { runExec } from '../../client/streams/exec-socket.ts';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { namespaceFlag, type Command } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
-import { pathTo } from '../../client/streams/joined-terminal.ts';
+import { download, isDirectory, isDirectoryThere, targetOf, upload } from '../file-copy.ts';
 
 const NAME = 'cp';
-/** How much of the container command's error output is kept. */
-const STDERR_LIMIT = 4_096;
 
 /** A path in a container, or on this machine if there is no pod. */
 interface CopyLocation {
@@ -33,117 +27,6 @@ export function parseLocation(text: string): CopyLocation {
   throw wrongUsage(`${JSON.stringify(text)} is not [NAMESPACE/]POD:PATH.`);
 }
 
-interface Streams {
-  readonly input?: NodeJS.ReadableStream;
-  readonly out?: Writable;
-}
-
-interface Ended {
-  readonly code: number;
-  readonly error: string;
-}
-
-/** Runs a command in the container. */
-async function runThere(
-  { args, session, terminal }: Invocation,
-  { pod = '', namespace }: CopyLocation,
-  argv: readonly string[],
-  { input, out = new PassThrough().resume() }: Streams = {},
-): Promise<Ended> {
-  const { client, namespace: own } = await session();
-  const path = client.api.pods(namespace ?? own).path(pod, { subresource: 'exec' });
-  const wants = { container: args.text('container'), stdin: input !== undefined, tty: false };
-  let stderr = '';
-  const err = new Writable({
-    write: (chunk: Buffer, _encoding, done) => {
-      stderr = (stderr + chunk.toString('utf8')).slice(0, STDERR_LIMIT);
-      done();
-    },
-  });
-  const streams = { input, out, err, interrupted: terminal.interrupted };
-  const code = await runExec(client, pathTo(path, argv, wants), streams);
-  return { code, error: stderr.trim() };
-}
-
-function check({ code, error }: Ended, action: string): void {
-  if (code === 0) return;
-  const hint = code === 126 || code === 127 ? ' The container needs the program tar.' : '';
-  const [why = ''] = error.split('\n');
-  throw refused(`Cannot ${action}: ${why || `tar exited with code ${code}`}.${hint}`);
-}
-
-const isDirectory = (path: string): boolean =>
-  statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
-
-const isDirectoryThere = async (invocation: Invocation, location: CopyLocation): Promise<boolean> =>
-  (await runThere(invocation, location, ['test', '-d', location.path])).code === 0;
-
-/** Makes sure that no program takes the path for a flag. */
-const plainPath = (path: string): string => (path.startsWith('-') ? `./${path}` : path);
-
-/** The destination path. If the target is an existing directory, the source keeps its name inside that directory. */
-const targetOf = (path: string, isInto: boolean, source: string): string =>
-  isInto || path.endsWith('/') ? join(path, basename(source)) : path;
-
-async function upload(invocation: Invocation, from: string, to: CopyLocation): Promise<void> {
-  const { args, terminal } = invocation;
-  const source = resolve(terminal.directory, from);
-  if (statSync(source, { throwIfNoEntry: false }) === undefined) {
-    throw refused(`There is no file or directory ${from}.`);
-  }
-  const target = targetOf(to.path, await isDirectoryThere(invocation, to), source);
-  const top = basename(source);
-  const archive = pack(dirname(source), {
-    entries: [top],
-    map: (header) => ({ ...header, name: basename(target) + header.name.slice(top.length) }),
-  });
-  const owner =
-    args.isSet('no-preserve') === true ? ['--no-same-permissions', '--no-same-owner'] : [];
-  const argv = ['tar', ...owner, '-xmf', '-', '-C', plainPath(dirname(target))];
-  const input = new PassThrough();
-  const [ended] = await Promise.all([
-    runThere(invocation, to, argv, { input }).finally(() => input.destroy()),
-    pipeline(archive, input).catch((error: NodeJS.ErrnoException) => {
-      // A premature close means that the container's command exited first; the command's result contains the reason.
-      if (error.code !== 'ERR_STREAM_PREMATURE_CLOSE') throw error;
-    }),
-  ]);
-  check(ended, `copy to ${to.pod}:${to.path}`);
-}
-
-async function download(invocation: Invocation, from: CopyLocation, to: string): Promise<void> {
-  const { terminal } = invocation;
-  const isWhole = await isDirectoryThere(invocation, from);
-  const path = resolve(terminal.directory, to);
-  const target = isWhole
-    ? path
-    : targetOf(to.endsWith('/') ? `${path}/` : path, isDirectory(path), from.path);
-  const into = isWhole ? target : dirname(target);
-  mkdirSync(into, { recursive: true });
-  const top = basename(from.path);
-  const argv = isWhole
-    ? ['tar', '-cf', '-', '-C', plainPath(from.path), '.']
-    : ['tar', '-chf', '-', '-C', plainPath(dirname(from.path)), `./${top}`];
-  const options: ExtractOptions & { readonly chown: boolean } = {
-    // File owners in the container mean nothing on this machine.
-    chown: false,
-    ignore: (name, header) => {
-      const isLink = header?.type === 'symlink';
-      if (isLink) terminal.err(`Skipped ${name}: it is a symbolic link.\n`);
-      return isLink;
-    },
-    ...(isWhole ? {} : { map: (header) => ({ ...header, name: basename(target) }) }),
-  };
-  const out = new PassThrough();
-  const written = pipeline(out, extract(into, options) as unknown as NodeJS.WritableStream);
-  // The error is reported by the `await` below, after the command has ended.
-  written.catch(() => undefined);
-  const ended = await runThere(invocation, from, argv, { out });
-  out.end();
-  check(ended, `copy ${from.pod}:${from.path}`);
-  await written;
-}
-
 export const cpCommand: Command = {
   name: NAME,
   summary: 'Copy files and directories to and from a container',
@@ -156,7 +39,8 @@ export const cpCommand: Command = {
   asksPeer: true,
   examples: ['skein cp settings.conf web-0:/etc/web/', 'skein cp web-0:/var/log/web ./logs'],
   run: async (invocation) => {
-    const [from, to, ...more] = invocation.args.positionals;
+    const { args, terminal } = invocation;
+    const [from, to, ...more] = args.positionals;
     if (from === undefined || to === undefined || more.length > 0) {
       throw wrongUsage('Specify a source and a destination: FILE POD:FILE, or POD:FILE FILE.');
     }
@@ -165,7 +49,25 @@ export const cpCommand: Command = {
     if ((source.pod === undefined) === (target.pod === undefined)) {
       throw wrongUsage('Exactly one of the two paths must be in a pod: POD:FILE.');
     }
-    if (target.pod === undefined) await download(invocation, source, target.path);
-    else await upload(invocation, source.path, target);
+    const [remote, local] = target.pod === undefined ? [source, target] : [target, source];
+    const path = resolve(terminal.directory, local.path);
+    if (local === source && !existsSync(path))
+      throw refused(`There is no file or directory ${local.path}.`);
+    const { client, namespace } = await invocation.session();
+    const context = { client, terminal };
+    const there = { namespace, ...remote, pod: remote.pod!, container: args.text('container') };
+    const isWhole = await isDirectoryThere(context, there);
+    if (local === source) {
+      const owner =
+        args.isSet('no-preserve') === true ? ['--no-same-permissions', '--no-same-owner'] : [];
+      return upload(
+        context,
+        path,
+        { ...there, path: targetOf(there.path, isWhole, path) },
+        { tarFlags: ['-m', ...owner] },
+      );
+    }
+    const file = targetOf(path, isDirectory(path) || to.endsWith('/'), there.path);
+    return download(context, there, isWhole ? path : file, { isWhole });
   },
 };

@@ -34,7 +34,7 @@ import { createPodCgroups } from './pod-groups.ts';
 import { createPodSandboxes } from './pod-sandboxes.ts';
 import { milliseconds } from './engine-status.ts';
 import { LABEL, podLogDirectory } from './sandbox-config.ts';
-import { createPodTrafficReader } from './pod-traffic.ts';
+import { createSandboxNetworks } from './sandbox-networks.ts';
 import { createEngineRegistries } from './engine-registries.ts';
 import { provideSandboxImage } from './sandbox-image.ts';
 import { directoryUsage } from '../volumes/disk/directory-usage.ts';
@@ -131,7 +131,8 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
   const importBuiltIn = createBuiltInImporter(containerd, client);
   const config = createEngineConfig(client, containerd);
   const sandboxImage = provideSandboxImage(client, config, importBuiltIn, log);
-  const sandboxes = createPodSandboxes(part, sandboxImage.provide);
+  const networks = createSandboxNetworks(client, table);
+  const sandboxes = createPodSandboxes(part, sandboxImage.provide, networks);
   const containers = createPodContainers(part);
   const streams = createEngineStreams(client, (id) => {
     const sandbox = table.sandboxes.of(table.container(id)?.status.podUid ?? '').at(-1)?.sandbox;
@@ -236,7 +237,8 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     },
     ...createContainerFreezer(),
     usage: () => readUsage(client, owner),
-    networkUsage: createPodTrafficReader(client, table),
+    networkUsage: networks.usage,
+    listeningPorts: networks.listeningPorts,
     diskUsage: async (uid) => {
       const [held] = table.sandboxes.of(uid);
       if (held === undefined) return 0;

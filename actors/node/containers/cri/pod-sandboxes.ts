@@ -14,6 +14,7 @@ import { idsOf } from './pod-containers.ts';
 import { handlerName, checkRequiredFeatures } from './required-features.ts';
 import { sandboxConfig } from './sandbox-config.ts';
 import type { WithSandboxImage } from './sandbox-image.ts';
+import type { SandboxNetworks } from './sandbox-networks.ts';
 import type { HeldSandbox } from './sandbox-table.ts';
 import { freeUserIds } from './user-ranges.ts';
 
@@ -30,6 +31,7 @@ export interface PodSandboxes {
 export function createPodSandboxes(
   part: CriDependencies,
   withSandboxImage: WithSandboxImage,
+  { redirectDns }: Pick<SandboxNetworks, 'redirectDns'>,
 ): PodSandboxes {
   const { client, table, fences, owner, logs, logDirectories, letGo, groups, views } = part;
   const running = createSingleFlight<Result<PodSandbox>>();
@@ -125,11 +127,16 @@ export function createPodSandboxes(
   };
 
   return {
-    run: (config) => {
-      const { uid } = config;
+    run: async (config) => {
+      const { uid, embeddedDns } = config;
       const held = newestOf(uid)?.sandbox;
-      if (held?.state === 'ready') return Promise.resolve(ok(held));
-      return running(uid, () => make(config).finally(() => promised.delete(uid)));
+      const made =
+        held?.state === 'ready'
+          ? ok(held)
+          : await running(uid, () => make(config).finally(() => promised.delete(uid)));
+      // Few programs ask at that address, so a machine without `nft` runs the pod all the same.
+      if (made.ok && embeddedDns !== undefined) await redirectDns(uid, embeddedDns);
+      return made;
     },
     stop,
     remove: async (uid) => {

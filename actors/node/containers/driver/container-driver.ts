@@ -6,6 +6,7 @@
 import type { Duplex } from 'node:stream';
 import type { ExecOptions, ExecSession } from '../../../objects/containers/pod-streams.ts';
 import type { Result } from '../../../../runtime/index.ts';
+import type { ListeningPort } from '../../../kinds/pod/listening-ports.ts';
 import type { ContainerConfig, ContainerResources } from './container-config.ts';
 import type { ImageStore } from '../../../objects/images/image-store.ts';
 import type { GracefulStop } from './graceful-stop.ts';
@@ -211,6 +212,8 @@ export interface ContainerDriver {
   readonly usage: () => Promise<readonly ContainerUsage[]>;
   /** The traffic of the pods that have a network of their own. Absent if no pod has one. */
   readonly networkUsage?: () => Promise<readonly PodNetworkUsage[]>;
+  /** The ports at which other pods can connect to this one now. Absent if no pod has a network of its own. */
+  readonly listeningPorts?: (podUid: string) => Promise<readonly ListeningPort[]>;
   /**
    * The bytes that the pod has written outside of its volumes and that `usage` does not include: logs, and a directory
    * that its containers share. May take long.

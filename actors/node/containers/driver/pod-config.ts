@@ -62,6 +62,8 @@ export interface PodConfig {
   /** By default the pod has a network and an IPC namespace, and each container a pid namespace. */
   readonly namespaces?: PodNamespaces;
   readonly dns?: DnsConfig;
+  /** The DNS server that also answers at 127.0.0.11, the address of Docker's. */
+  readonly embeddedDns?: string;
   readonly hostPorts?: readonly HostPort[];
   readonly sysctls?: Readonly<Record<string, string>>;
   /** The cgroup that contains the whole pod. */

@@ -67,6 +67,7 @@ export function createRoutingDriver(
     ...(engine.freeze === undefined ? {} : { freeze: engine.freeze }),
     ...(engine.watchFreezes === undefined ? {} : { watchFreezes: engine.watchFreezes }),
     ...(engine.networkUsage === undefined ? {} : { networkUsage: engine.networkUsage }),
+    ...(engine.listeningPorts === undefined ? {} : { listeningPorts: engine.listeningPorts }),
     usage: async () => (await Promise.all([processes.usage(), engine.usage()])).flat(),
     diskUsage: async (podUid) => {
       const used = [processes, engine].map(

@@ -23,6 +23,8 @@ import type { DnsConfig, HostPort, PodConfig, PodNamespaces } from '../driver/po
 import { volumeImagesOf, type VolumeImages } from './container-images.ts';
 import { subPathsOf } from './mount-sub-path.ts';
 import { cgroupParentOf, maySwap } from './pod-cgroup.ts';
+import { isComposePod } from '../../../kinds/pod/compose-pod.ts';
+import { isIpv4 } from '../../../values/ip-addresses.ts';
 import { dnsConfigOf, type ClusterDns } from './pod-dns.ts';
 import { kernelHostname } from './pod-hostname.ts';
 import { graceMsOf } from '../pod/pod-state.ts';
@@ -74,6 +76,8 @@ export function podConfigOf(
   }
   const runtimeHandler = runtimeHandlerOf(pod, objects);
   const dns = dnsConfigOf(pod, node.clusterDns, node.dns);
+  const hasOwnLoopback = isComposePod(pod) && spec?.hostNetwork !== true;
+  const embeddedDns = hasOwnLoopback ? node.clusterDns?.servers.find(isIpv4) : undefined;
   const hostPorts = hostPortsOf(pod);
   const sysctls = spec?.securityContext?.sysctls ?? [];
   const security = podSecurityOf(pod);
@@ -88,6 +92,7 @@ export function podConfigOf(
     namespaces: namespacesOf(pod),
     ...(runtimeHandler === undefined ? {} : { runtimeHandler }),
     ...(dns === undefined ? {} : { dns }),
+    ...(embeddedDns === undefined ? {} : { embeddedDns }),
     cgroupParent: cgroupParentOf(pod),
     cpuShares: podSharesOf(pod),
     ...(Object.keys(limits).length > 0 && { limits }),

@@ -33,9 +33,12 @@ export function hostsFile(
   nodeHosts: string | undefined,
 ): string {
   const further = pod.metadata.annotations?.[OWN_NAMES]?.split(',').filter(isValidAlias) ?? [];
-  const names = [
-    ...new Set([domainNameOf(pod, node.clusterDomain), hostnameOf(pod), ...further]),
-  ].filter((name) => name !== undefined);
+  const hostname = hostnameOf(pod);
+  // `hostname -f` prints the first name.
+  const full =
+    domainNameOf(pod, node.clusterDomain) ??
+    further.find((name) => name.startsWith(`${hostname}.`));
+  const names = [...new Set([full, hostname, ...further])].filter((name) => name !== undefined);
   const lines = addresses.map((address) => `${address}\t${names.join('\t')}\n`);
   const own = nodeHosts === undefined ? `${OWN}${lines.join('')}` : `${HOST_NETWORK}${nodeHosts}`;
   const aliases = (pod.spec?.hostAliases ?? []).map(

@@ -1,5 +1,6 @@
 // The Events of a pod's lifecycle, with Kubernetes' reasons and messages. Pure.
 
+import type { ContainerExit } from '../driver/container-driver.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { WRONG_ARCHITECTURE } from '../../../objects/images/architecture.ts';
 import type { HeldImage } from '../../../objects/images/image-store.ts';
@@ -182,7 +183,7 @@ function messagesOfStatus(
   if (exit === undefined) return [];
   const failure =
     exit.reason === 'StartError' ? [warning('Failed', `Error: ${exit.message}`, name)] : [];
-  return [...started, ...failure, ...messagesOfExit(pod, life, known, exit.exitCode)];
+  return [...started, ...failure, ...messagesOfExit(pod, life, known, exit)];
 }
 
 /** An exit is reported only when a back-off follows; the first restart happens at once. */
@@ -190,12 +191,13 @@ function messagesOfExit(
   pod: Stored<'Pod'>,
   life: PodLifecycle,
   container: ContainerLifecycle,
-  exitCode: number,
+  { exitCode, startedAtMs, finishedAtMs }: ContainerExit,
 ): readonly PodEventMessage[] {
   const { name, backoffMs, run } = container;
   const isReplaced = run.type === 'running' && run.stop?.isReplaced === true;
   if (life.ending !== undefined || backoffMs === 0 || isReplaced) return [];
-  if (!isRestarted(pod, container, exitCode) || (exitCode === 0 && mayComplete(pod))) return [];
+  const isComplete = exitCode === 0 && mayComplete(pod, finishedAtMs - startedAtMs);
+  if (!isRestarted(pod, container, exitCode) || isComplete) return [];
   const { name: podName, namespace, uid } = pod.metadata;
   const which = `${podName}_${namespace}(${uid})`;
   const message = `Back-off restarting failed container ${name} in pod ${which}`;

@@ -7,13 +7,13 @@ import type { NameView } from './cluster-records.ts';
 import type { CustomNames } from './custom-names.ts';
 import type { DnsQueryHandler, DnsSockets } from './dns-sockets.ts';
 import { createDnsForwarder, createForwardingSlots } from './dns-forwarder.ts';
-import { createDnsServer } from './dns-server.ts';
+import { createDnsServer, type DnsServerDependencies } from './dns-server.ts';
 import { upstreamServers, type MachineResolvers } from './upstream-servers.ts';
 
 /** Another peer on this machine may have the address, and release it later. */
 const RETRY_MS = 5_000;
 
-export interface DnsOptions {
+export interface DnsOptions extends Pick<DnsServerDependencies, 'bareNamespaceOf'> {
   readonly view: NameView;
   readonly network: ZoneNetwork;
   /** The zone's current pod ranges. Default: those of `network`. */
@@ -91,6 +91,7 @@ function listen(state: DnsState, ctx: Context<DnsMessage>): void {
   const handle = createDnsServer({
     view,
     ranges,
+    bareNamespaceOf: state.bareNamespaceOf,
     forwarderFor: createForwarders(state, ctx),
     ...(customNames && { customRecords: customNames.recordsOf }),
   });

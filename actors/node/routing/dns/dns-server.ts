@@ -1,6 +1,7 @@
 // The DNS server: answers queries for cluster names from this peer's replica, and forwards all others.
 //
 //   query --> cluster name: its records --> a CNAME (ExternalName)? --> resolve that name in the same way
+//         --> name of a Service, from a Compose pod of its namespace: likewise
 //         --> custom name of the zone: likewise
 //         --> other name: query and answer are forwarded unchanged
 
@@ -30,6 +31,8 @@ export interface DnsServerDependencies {
   /** The ranges of Services and pods: no other server knows names for these addresses. */
   readonly ranges: () => readonly string[];
   readonly customRecords?: CustomNames['recordsOf'];
+  /** The namespace whose Services this client finds without a search list, as under Docker. nginx uses none. */
+  readonly bareNamespaceOf?: ((client: string) => string | undefined) | undefined;
   /** The handler that asks the upstream servers for this name. */
   readonly forwarderFor: (name: string) => DnsQueryHandler;
 }
@@ -41,12 +44,19 @@ interface ClusterLookup {
   readonly records: readonly ClusterRecord[] | undefined;
 }
 
-function find(deps: DnsServerDependencies, name: string): ClusterLookup | undefined {
-  const { view, ranges, customRecords } = deps;
+function find(
+  deps: DnsServerDependencies,
+  name: string,
+  client: string,
+): ClusterLookup | undefined {
+  const { view, ranges, customRecords, bareNamespaceOf } = deps;
   if (name === CLUSTER_DOMAIN || name.endsWith(`.${CLUSTER_DOMAIN}`)) {
     const labels = name.split('.').slice(0, -CLUSTER_DOMAIN.split('.').length);
     return { zone: CLUSTER_DOMAIN, records: recordsAt(labels, view) };
   }
+  const namespace = name === '' ? undefined : bareNamespaceOf?.(client);
+  const bare = namespace && recordsAt([...name.split('.'), namespace, 'svc'], view);
+  if (bare) return { zone: name, records: bare };
   const custom = customRecords?.(name);
   if (custom !== undefined) return { zone: name, records: custom };
   const asked = parseReverseName(name);
@@ -81,7 +91,7 @@ export function createDnsServer(deps: DnsServerDependencies): DnsQueryHandler {
     const aliases: Answer[] = [];
     let current = name;
     while (aliases.length <= ALIASES_LIMIT) {
-      const found = find(deps, current);
+      const found = find(deps, current, client);
       if (found === undefined) {
         if (aliases.length === 0) return undefined;
         const { rcode, answers } = await askAbout(current, type, client);

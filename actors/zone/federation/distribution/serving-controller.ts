@@ -18,6 +18,7 @@ import {
   slicesOfService,
 } from '../../../objects/routing/service-slices.ts';
 import { charterKey, ownZone, spreadOf, zonesPrefix } from '../../../objects/federation/charter.ts';
+import { LISTENING_PORTS } from '../../../kinds/pod/listening-ports.ts';
 import { reportEndpoints } from '../../../objects/federation/endpoint-reports.ts';
 import type { EndpointReport } from '../../../objects/federation/endpoint-reports.ts';
 import { localSlices } from '../../../objects/federation/local-endpoints.ts';
@@ -123,10 +124,13 @@ function keysOf(change: ObjectChange, view: ObjectView, records: StoreView): rea
     const aliases = kind === 'Service' ? services.map(keyFor('aliases')) : [];
     return [...services.map(keyFor('services')), ...aliases];
   }
-  // A pod's labels are part of the report, and may change without a change of its slices.
+  // A pod's labels and listening ports are part of the report, and may change without a change of its slices.
+  const [now, before] = [object, previous].map((one) => [
+    one?.metadata.labels ?? null,
+    one?.metadata.annotations?.[LISTENING_PORTS] ?? null,
+  ]);
   const isSpread = spreadOf(records, key.namespace) !== undefined;
-  if (!isSpread || sameJson(object?.metadata.labels ?? null, previous?.metadata.labels ?? null))
-    return [];
+  if (!isSpread || sameJson(now!, before!)) return [];
   const pod = (object ?? previous)?.metadata.uid ?? '';
   return view
     .listLeadingTo('EndpointSlice', { pod })

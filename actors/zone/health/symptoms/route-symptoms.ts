@@ -1,5 +1,6 @@
 // Symptoms of Ingresses, Gateways and routes: missing backends, conflicts, network policies, and backends that are down.
 
+import { COMPOSE_PROJECT_LABEL } from '../../../kinds/pod/compose-pod.ts';
 import type { IngressServiceBackend } from 'kubernetes-types/networking/v1.d.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import type { Remedy, Subject } from '../../../objects/health/finding.ts';
@@ -212,7 +213,7 @@ function certificateProblem(ingress: Ingress, why: string, view: ObjectView): Pr
     subject,
   );
   // `skein deploy` generates the name of the Secret, so that is not where the mistake is.
-  const isGenerated = ingress.metadata.labels?.['skein.dev/compose-project'] !== undefined;
+  const isGenerated = ingress.metadata.labels?.[COMPOSE_PROJECT_LABEL] !== undefined;
   return {
     rule: CERTIFICATE_MISSING,
     impact: 'degraded',

@@ -1,0 +1,52 @@
+// An HTTP route of a Compose service, whether `x-skein` or the labels for a proxy describe it.
+
+export interface Route {
+  readonly host: string;
+  readonly path: string;
+  /** `segments` lets /a match /a/b, and `prefix` also /ab. */
+  readonly match: 'segments' | 'prefix' | 'exact';
+  readonly tls: boolean;
+  /** Default: the service's main port. */
+  readonly port?: number | undefined;
+  readonly isHttpsBackend?: boolean | undefined;
+  /** Why the route refuses all requests. */
+  readonly closed?: string | undefined;
+  /** The route does nothing but send its requests to HTTPS. */
+  readonly isOnlyToHttps?: boolean;
+  /** The lines of an htpasswd file. */
+  readonly users?: readonly string[] | undefined;
+  readonly allow?: readonly string[] | undefined;
+  readonly redirect?: {
+    readonly url: string;
+    readonly keepsPath?: boolean;
+    readonly isPermanent: boolean;
+  };
+  /** Replaces the matched prefix. It ends with a slash. */
+  readonly rewrite?: string | undefined;
+  readonly timeoutSeconds?: number | undefined;
+  readonly bodyLimitBytes?: number | undefined;
+  readonly requestsPerMinute?: number | undefined;
+  /** An empty value removes the header. */
+  readonly requestHeaders?: Readonly<Record<string, string>>;
+  readonly responseHeaders?: Readonly<Record<string, string>>;
+}
+
+/** Whether the route keeps some visitors out. */
+export const isGuarded = ({ users, allow, closed }: Route): boolean =>
+  (users ?? allow ?? closed) !== undefined;
+
+export const routeUrl = ({ tls, host, path }: Route): string =>
+  `${tls ? 'https' : 'http'}://${host}${path === '/' ? '' : path}`;
+
+export function routeText(route: Route): string {
+  const { users, allow, closed, redirect } = route;
+  const notes =
+    closed !== undefined
+      ? [`refused, since ${closed}`]
+      : [
+          users && 'password',
+          allow && `only from ${allow.join(', ')}`,
+          redirect && `redirects to ${redirect.url}`,
+        ].filter(Boolean);
+  return notes.length === 0 ? routeUrl(route) : `${routeUrl(route)} (${notes.join(', ')})`;
+}
