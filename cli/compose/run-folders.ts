@@ -5,7 +5,7 @@ import { posix } from 'node:path';
 import type { Headers } from 'tar-fs';
 import type { OperationContext } from '../client/session.ts';
 import type { PodCommand } from '../client/streams/pod-command.ts';
-import { download, upload, type ContainerPath } from '../workloads/file-copy.ts';
+import { download, expectTar, upload, type ContainerPath } from '../workloads/file-copy.ts';
 
 export interface RunFolder {
   /** An absolute path of this computer. */
@@ -25,6 +25,8 @@ export function withFolders(
   folders: readonly RunFolder[],
 ): NonNullable<PodCommand<object>['around']> {
   return async (execute) => {
+    // Without `tar`, the command's files would be lost after it has run.
+    await expectTar(context, { ...pod, path: '/' });
     const sent = new Map<string, string>();
     const keyOf = ({ target }: RunFolder, { name }: Headers): string =>
       posix.join(target, name, '.');

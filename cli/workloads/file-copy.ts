@@ -58,6 +58,12 @@ function check({ code, error }: Ended, action: string): void {
   throw refused(`Cannot ${action}: ${why || `tar exited with code ${code}`}.${hint}`);
 }
 
+/** Throws if the container cannot make an archive. */
+export async function expectTar(context: OperationContext, location: ContainerPath): Promise<void> {
+  const ended = await runThere(context, location, ['/bin/sh', '-c', 'command -v tar || exit 127']);
+  check({ ...ended, error: '' }, `copy files to and from ${location.pod}`);
+}
+
 export const isDirectory = (path: string): boolean =>
   statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 

@@ -1,4 +1,5 @@
 name: shop
+x-skein: { isolate: true }
 
 services:
   web:

@@ -69,6 +69,10 @@ describe('the tutorial of a Compose project', function () {
     const run = (script: string): Promise<string> => runOnLaptop(site(), script);
     const inVolume = (script: string): Promise<string> =>
       run(`skein compose run --rm -T db sh -c 'cd /var/lib/postgresql/data; ${script}'`);
+    // As nginx does, this asks Docker's DNS server for a name without the search list.
+    await run(
+      `skein compose exec -T -u 1 db sh -c '[ $(id -u) = 1 ] && nslookup -type=a cache. 127.0.0.11'`,
+    );
     await run('skein compose rollback');
     assert.match(await run('skein compose exec -T web cat app.py'), /Welcome to the shop/);
     await run('skein compose stop db; skein volumes export db-data db.tar.gz -n shop');

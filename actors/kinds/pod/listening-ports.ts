@@ -1,10 +1,10 @@
-// The annotation in which a pod's machine records the ports that the pod listens on, such as `5432/TCP,53/UDP`. Pure.
+// The condition in which a pod's machine records the ports that the pod listens on, such as `5432/TCP,53/UDP`. Pure.
 //
 // Other zones can connect only to known ports, and a virtual IP promises all of them. Peers of 0.4.0 ignore it.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 
-export const LISTENING_PORTS = 'skein.dev/listening-ports';
+export const LISTENING = 'skein.dev/Listening';
 const PORTS_LIMIT = 32;
 
 export interface ListeningPort {
@@ -12,13 +12,15 @@ export interface ListeningPort {
   readonly port: number;
 }
 
-export const listeningPortsOf = ({ metadata }: Readonly<Pod>): readonly ListeningPort[] =>
-  [...(metadata?.annotations?.[LISTENING_PORTS] ?? '').matchAll(/(\d+)\/(TCP|UDP)/g)].map(
-    ([, port, protocol]) => ({ port: Number(port), protocol: protocol as 'TCP' | 'UDP' }),
-  );
+export const listeningPortsOf = ({ status }: Readonly<Pod>): readonly ListeningPort[] =>
+  [
+    ...(status?.conditions?.find(({ type }) => type === LISTENING)?.message ?? '').matchAll(
+      /(\d+)\/(TCP|UDP)/g,
+    ),
+  ].map(([, port, protocol]) => ({ port: Number(port), protocol: protocol as 'TCP' | 'UDP' }));
 
 /**
- * The annotation's next value; undefined if it stays. Ports are never removed, so a pod causes few writes however often
+ * The condition's next message; undefined if it stays. Ports are never removed, so a pod causes few writes however often
  * it opens and closes them.
  */
 export function withListeningPorts(

@@ -14,7 +14,7 @@ import { visible } from '../../output/table.ts';
 import { asFailure, refused } from '../../shell/failure.ts';
 import type { AttachedPod } from './attachment.ts';
 import { runExec } from './exec-socket.ts';
-import { joinTerminal, pathTo, type Wants } from './joined-terminal.ts';
+import { joinTerminal, pathTo } from './joined-terminal.ts';
 import type { Client } from '../client.ts';
 import type { OperationContext } from '../session.ts';
 import { repeatUntilAborted } from '../command-ports.ts';
@@ -161,7 +161,7 @@ async function execute(
   { client, terminal }: OperationContext,
   { namespace, name, container }: AttachedPod,
   argv: readonly string[],
-  { stdin, tty }: Wants,
+  { stdin, tty, around }: Pick<PodCommand<object>, 'stdin' | 'tty' | 'around'>,
 ): Promise<number> {
   if (argv.length === 0) throw refused('Specify a command: the image has none.');
   const ended = new AbortController();
@@ -180,7 +180,9 @@ async function execute(
   );
   try {
     const path = client.api.pods(namespace).path(name, { subresource: 'exec' });
-    return await joinTerminal(client, terminal, path, argv, { container, stdin, tty });
+    const run = (): Promise<number> =>
+      joinTerminal(client, terminal, path, argv, { container, stdin, tty });
+    return await (around?.(run) ?? run());
   } catch (error) {
     const { message } = asFailure(error);
     if (!/\bexec: "/.test(message)) throw error;
@@ -212,10 +214,8 @@ export async function runPodCommand<Manifest extends object>(
     try {
       if (await awaitIdle(context, pod)) {
         const argv = await fetchArgv(client, pod, container);
-        if (argv !== undefined && argv[0] !== S6_INIT) {
-          const run = (): Promise<number> => execute(context, pod, argv, request);
-          return await (request.around?.(run) ?? run());
-        }
+        if (argv !== undefined && argv[0] !== S6_INIT)
+          return await execute(context, pod, argv, request);
         obstacle =
           argv === undefined
             ? "the cluster does not tell the image's entrypoint (see `skein upgrade`)"

@@ -12,6 +12,7 @@ import { timeoutFlag, timeoutOf } from '../deploy-flags.ts';
 import { wrappedCommand } from '../exec-wrapper.ts';
 import { runOneOff, type OneOffRun } from '../one-off-run.ts';
 import { projectOf } from '../project-flags.ts';
+import { execTargetFor } from '../root-access.ts';
 import { withMounts, withService } from '../run-overrides.ts';
 import { inStartOrder } from '../translate/translate.ts';
 
@@ -71,9 +72,11 @@ const exec: Command = {
       environment: environmentOf(invocation),
       isDetached,
     };
+    const { container, prefix } = await execTargetFor({ objects, terminal }, pod!, settings.user);
     return execInPod(await invocation.session(), terminal, {
       target: pod!.metadata!.name!,
-      argv: wrappedCommand(args.rest, settings),
+      container,
+      argv: [...prefix, ...wrappedCommand(args.rest, settings)],
       stdin: !isDetached && args.isSet('interactive') !== false,
       tty: wantsTerminal(invocation),
     });

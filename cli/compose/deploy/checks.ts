@@ -67,14 +67,24 @@ export async function confirmProject(
 /** Warns of each URL that loses its password or its allow list. Throws if that was set by hand, which the file cannot know. */
 export function checkRestrictions(
   { live }: Plan,
-  { services, namespace }: Application,
+  { services, inactiveServices, namespace }: Application,
   terminal: Terminal,
 ): void {
-  const wanted = services.flatMap(({ routes }) => routes).filter(({ kind }) => kind === 'Ingress');
-  for (const old of [...live.values()].filter(({ kind }) => kind === 'Ingress')) {
+  const withoutScheme = (url: string): string => url.replace(/^\w+:/, '');
+  const wanted = services
+    .flatMap(({ routes }) => routes.filter(({ kind }) => kind === 'Ingress'))
+    .flatMap((ingress) =>
+      urlsOfIngress(ingress).map((url) => ({
+        ingress,
+        start: `${withoutScheme(url)}/`.replace(/\/\/$/, '/'),
+      })),
+    )
+    .toSorted((a, b) => b.start.length - a.start.length);
+  for (const old of live.values()) {
+    if (old.kind !== 'Ingress' || inactiveServices.includes(serviceNameOf(old))) continue;
     const applied = restrictionsOf(lastAppliedOf(old) ?? old);
     for (const url of urlsOfIngress(old)) {
-      const next = wanted.find((ingress) => urlsOfIngress(ingress).includes(url));
+      const next = wanted.find(({ start }) => `${withoutScheme(url)}/`.startsWith(start))?.ingress;
       if (next === undefined || restrictionsOf(next).length > 0) continue;
       if (applied.length > 0)
         terminal.err(`Warning: ${url} becomes open to everyone (before: ${applied.join(', ')}).\n`);

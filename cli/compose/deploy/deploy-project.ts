@@ -137,7 +137,7 @@ export async function previewDeployment(
 }
 
 /** The services' lines of a plan as one line. */
-export const summaryOf = (plan: string): string =>
+const summaryOf = (plan: string): string =>
   plan
     .trim()
     .replaceAll(/ +/g, ' ')

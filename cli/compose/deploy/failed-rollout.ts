@@ -2,7 +2,7 @@
 
 import type { AppService, KubeObject } from '../translate/context.ts';
 import { idOf } from '../translate/translate.ts';
-import { revisionOf, templateOf, writesData } from '../translate/workload.ts';
+import { revisionOf, templateOf, writesData } from '../translate/pod-template.ts';
 import { isChanged, isUpload, serviceNameOf } from './plan.ts';
 import { hasRolledOut, isComplete } from './progress.ts';
 import { lastAppliedOf } from './project-objects.ts';

@@ -5,7 +5,7 @@ import { refused } from '../../shell/failure.ts';
 import type { FileOwner } from '../../storage/file-owners.ts';
 import type { AppService } from '../translate/context.ts';
 import { accountKey, namedAccounts, numericId } from '../translate/service-image.ts';
-import { templateOf } from '../translate/workload.ts';
+import { templateOf } from '../translate/pod-template.ts';
 import { helperPod, runHelperPod } from './helper-pod.ts';
 import { imageIdOf, lookUpAccounts } from './image-inspection.ts';
 import type { ProjectObjects } from './project-objects.ts';

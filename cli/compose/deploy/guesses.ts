@@ -3,12 +3,12 @@
 import type { AppService } from '../translate/context.ts';
 import { disprovesGuess, OBSERVATIONS, OBSERVED } from '../translate/observations.ts';
 import { idOf } from '../translate/translate.ts';
-import { revisionOf, templateOf } from '../translate/workload.ts';
+import { revisionOf, templateOf } from '../translate/pod-template.ts';
 import type { Plan } from './plan.ts';
 import { hasRolledOut } from './progress.ts';
 import type { Rollout } from './rollout-state.ts';
 
-const portOf = ({ workload }: AppService): unknown =>
+const portOf = ({ workload }: AppService): number | string | undefined =>
   templateOf(workload).spec!.containers[0]!.readinessProbe?.tcpSocket?.port;
 
 /** What the user can write, so that the deployment need not guess. */

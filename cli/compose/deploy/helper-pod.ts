@@ -9,7 +9,7 @@ import type {
 import { ZONE_ANNOTATION } from '../../client/zones/zone-choice.ts';
 import type { AppService, KubeObject } from '../translate/context.ts';
 import { compact } from '../translate/names.ts';
-import { templateOf } from '../translate/workload.ts';
+import { templateOf } from '../translate/pod-template.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { asTemporary, whileRenewed } from '../../client/temporary-objects.ts';
 import { waitFor } from '../../client/waiting.ts';

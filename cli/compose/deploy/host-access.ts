@@ -2,7 +2,7 @@
 
 import { asFailure, isForbidden, refused } from '../../shell/failure.ts';
 import type { AppService } from '../translate/context.ts';
-import { templateOf } from '../translate/workload.ts';
+import { templateOf } from '../translate/pod-template.ts';
 import type { ProjectObjects } from './project-objects.ts';
 
 /** The API accepts a workload whose pods Pod Security refuses, so the check asks about a pod. */

@@ -7,7 +7,7 @@ import { BUILT_IN_IMAGE, parseImageReference } from '../../../actors/index.ts';
 import { asFailure, refused } from '../../shell/failure.ts';
 import type { AppService } from '../translate/context.ts';
 import { declaredBy, type ServiceImage } from '../translate/service-image.ts';
-import { templateOf } from '../translate/workload.ts';
+import { templateOf } from '../translate/pod-template.ts';
 import { helperPod, runHelperPod } from './helper-pod.ts';
 import type { ProjectObjects } from './project-objects.ts';
 

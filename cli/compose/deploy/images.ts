@@ -10,7 +10,7 @@ import type { Terminal } from '../../shell/terminal.ts';
 import type { ComposeProject } from '../project.ts';
 import { declaredBy, type ServiceImage } from '../translate/service-image.ts';
 import { objectName } from '../translate/names.ts';
-import { templateOf } from '../translate/workload.ts';
+import { templateOf } from '../translate/pod-template.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { makeScratchDirectory } from '../../shell/scratch-directory.ts';
 

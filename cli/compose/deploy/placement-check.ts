@@ -6,7 +6,7 @@ import { isForbidden, refused } from '../../shell/failure.ts';
 import type { Application, AppService, KubeObject } from '../translate/context.ts';
 import { compact } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
-import { templateOf } from '../translate/workload.ts';
+import { templateOf } from '../translate/pod-template.ts';
 import { helperPod, runHelperPod } from './helper-pod.ts';
 import { stopsFirst } from './image-pulls.ts';
 import type { Plan } from './plan.ts';

@@ -8,7 +8,7 @@ import { anonymousOwnerOf, folderOf } from '../translate/claims.ts';
 import type { Application, AppService, KubeObject } from '../translate/context.ts';
 import { SERVICE_LABEL } from '../translate/names.ts';
 import { idOf, objectsOfService } from '../translate/translate.ts';
-import { revisionOf, templateOf } from '../translate/workload.ts';
+import { revisionOf, templateOf } from '../translate/pod-template.ts';
 import { checkFolder, isCopyDue } from './folder-copies.ts';
 import { checkHostPaths, checkMachine } from './host-access.ts';
 import { hasFailed } from './progress.ts';

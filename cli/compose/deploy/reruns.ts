@@ -5,7 +5,7 @@ import { isPodCompleted } from '../../../actors/index.ts';
 import type { Application, AppService } from '../translate/context.ts';
 import { SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
-import { revisionOf } from '../translate/workload.ts';
+import { revisionOf } from '../translate/pod-template.ts';
 import type { Plan } from './plan.ts';
 
 /**

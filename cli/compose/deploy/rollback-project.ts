@@ -12,7 +12,7 @@ import { applicationAt, originalNumber, previousVersion, versionsOf } from './ve
 import { agoText } from '../../shell/durations.ts';
 import type { Application } from '../translate/context.ts';
 import { idOf } from '../translate/translate.ts';
-import { templateOf, writesData } from '../translate/workload.ts';
+import { templateOf, writesData } from '../translate/pod-template.ts';
 import { confirm } from '../../shell/confirmation.ts';
 import { refused } from '../../shell/failure.ts';
 import type { ComposeProject } from '../project.ts';

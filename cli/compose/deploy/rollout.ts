@@ -7,7 +7,7 @@ import { refused } from '../../shell/failure.ts';
 import type { Application, AppService, KubeObject } from '../translate/context.ts';
 import { REVISION_LABEL, SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
-import { revisionOf } from '../translate/workload.ts';
+import { revisionOf } from '../translate/pod-template.ts';
 import { restrictionsOf } from '../translate/ingresses.ts';
 import { giveUpGuess, guessRemedy, isDisproved, isOnlyGuessed } from './guesses.ts';
 import { pullImages } from './image-pulls.ts';
@@ -76,7 +76,11 @@ async function start(rollout: Rollout, service: AppService, signal: AbortSignal)
     };
     await objects.patch(before, { spec: { template: { metadata: { annotations } } } });
   }
-  if (isStopped(before)) await startService(objects, before!, service.workload.spec?.replicas);
+  // A job has a further CronJob for each further schedule.
+  for (const object of [service.workload, ...service.routes]) {
+    const live = plan.live.get(idOf(object));
+    if (isStopped(live)) await startService(objects, live!, object.spec?.replicas);
+  }
 }
 
 async function observe(rollout: Rollout, service: AppService, tracked: Tracked): Promise<void> {

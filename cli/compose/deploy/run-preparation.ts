@@ -10,10 +10,10 @@ import { namedAccounts } from '../translate/service-image.ts';
 import { idOf } from '../translate/translate.ts';
 import { contentStateOf, PENDING } from '../../storage/content-state.ts';
 import { handoversOf } from './volume-handover.ts';
-import { spreadProject, summaryOf } from './deploy-project.ts';
-import { carryOut, ensureNamespace, showPlan } from './deployment.ts';
+import { spreadProject } from './deploy-project.ts';
+import { ensureNamespace, showPlan } from './deployment.ts';
 import { isBuiltImage } from './images.ts';
-import { readKnownImages, rememberBuilds } from './known-images.ts';
+import { rememberBuilds } from './known-images.ts';
 import { isWorkload, planDeployment, serviceNameOf } from './plan.ts';
 import {
   addAccounts,
@@ -26,7 +26,7 @@ import type { ProjectContext } from './project-objects.ts';
 import { prepareProtection } from './protection.ts';
 import { withResolution } from './pulling.ts';
 import { checked, clusterTranslator, draftOf, translatorFor } from './translation.ts';
-import { commitOf } from './version-text.ts';
+import { rollOut } from './rollout.ts';
 import { confirmEmptyVolumes, replacedVolumes } from './volume-changes.ts';
 import { prepareVolumes } from './volume-content.ts';
 
@@ -204,7 +204,7 @@ export async function prepareRun(
     setOrigin(origin ?? project.directory);
     if (dependencies.length === 0) return;
     const part = partOf(app, dependencies, await objects.owned());
-    const { plan, reruns, text } = await showPlan(
+    const { plan, reruns } = await showPlan(
       objects,
       part,
       { deletesVolumes: false, forced: [] },
@@ -220,11 +220,6 @@ export async function prepareRun(
       throw refused(
         `${handover.to.key} would share a volume with ${serviceNameOf(handover.from)}, which is running. Deploy the project first, or add --no-deps.`,
       );
-    const version = { summary: summaryOf(text), commit: await commitOf(project.directory) };
-    await carryOut(
-      { objects, app: part, plan, reruns, terminal, timeoutMs },
-      await readKnownImages(objects),
-      version,
-    );
+    await rollOut({ objects, app: part, plan, reruns, terminal, timeoutMs });
   });
 }

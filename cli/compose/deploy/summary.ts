@@ -1,6 +1,6 @@
 // Waits until the routes of a Compose project are served, and prints each service's state and URLs.
 
-import type { Pod, Service } from 'kubernetes-types/core/v1.d.ts';
+import type { Pod, PodTemplateSpec, Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Ingress, IngressClass } from 'kubernetes-types/networking/v1.d.ts';
 import type { FindingObject } from '../../../actors/index.ts';
 import { listFindings } from '../../client/findings.ts';
@@ -14,7 +14,7 @@ import { claimText, isChanged } from './plan.ts';
 import { hasFailed, isComplete } from './progress.ts';
 import type { Rollout } from './rollout-state.ts';
 import { NOT_SERVED, restrictionsOf, urlsOfIngress } from '../translate/ingresses.ts';
-import { templateOf } from '../translate/workload.ts';
+import { templateOf } from '../translate/pod-template.ts';
 import { servicePortUrls } from '../../output/route-urls.ts';
 import { waitOptionally } from './optional-wait.ts';
 
@@ -51,16 +51,20 @@ function stateText(workload: KubeObject): string {
 }
 
 /** A mistaken command can make a worker exit with 0, which Compose takes for success. */
-export const completionWarning = (
+export function completionWarning(
   key: string,
   before: KubeObject | undefined,
   now: KubeObject,
-): string | undefined =>
-  now.kind !== 'Job' &&
-  stateText(now) === 'completed' &&
-  (before?.status?.readyReplicas ?? before?.status?.numberReady ?? 0) > 0
-    ? `${key} was running, and its new version has exited with 0. If it should run, see \`skein compose logs ${key}\`, and undo the deployment with \`skein compose rollback\`.`
-    : undefined;
+): string | undefined {
+  if (now.kind === 'Job' || stateText(now) !== 'completed') return undefined;
+  const advice = `If it should run, see \`skein compose logs ${key}\``;
+  if ((before?.status?.readyReplicas ?? before?.status?.numberReady ?? 0) > 0)
+    return `${key} was running, and its new version has exited with 0. ${advice}, and undo the deployment with \`skein compose rollback\`.`;
+  const hasPorts =
+    (now.spec?.['template'] as PodTemplateSpec | undefined)?.spec?.containers[0]?.ports !==
+    undefined;
+  return hasPorts ? `${key} has ports, but has exited with 0. ${advice}.` : undefined;
+}
 
 /** A container that runs for some seconds between its crashes counts as ready. */
 export function crashWarning(key: string, pods: readonly Pod[], nowMs: number): string | undefined {

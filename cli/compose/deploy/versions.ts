@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { refused } from '../../shell/failure.ts';
 import type { Application, AppService, KubeObject } from '../translate/context.ts';
 import { idOf } from '../translate/translate.ts';
-import { revisionOf, templateOf } from '../translate/workload.ts';
+import { revisionOf, templateOf } from '../translate/pod-template.ts';
 import type { KnownImage, KnownImages } from './known-images.ts';
 import { isUpload } from './plan.ts';
 import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';

@@ -6,7 +6,7 @@ import type { Terminal } from '../../shell/terminal.ts';
 import type { Application, KubeObject } from '../translate/context.ts';
 import { containerPath } from '../translate/extension.ts';
 import { idOf } from '../translate/translate.ts';
-import { templateOf } from '../translate/workload.ts';
+import { templateOf } from '../translate/pod-template.ts';
 import { isClaim, isWorkload, serviceNameOf, type Plan } from './plan.ts';
 import type { ProjectObjects } from './project-objects.ts';
 

@@ -10,7 +10,7 @@ import { literal } from '../translate/container.ts';
 import type { Application, AppService, DataFolder, KubeObject } from '../translate/context.ts';
 import { compact, objectName } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
-import { templateOf } from '../translate/workload.ts';
+import { templateOf } from '../translate/pod-template.ts';
 import { copiedState, copyFolder, isCopyDue, staleCopyWarning } from './folder-copies.ts';
 import { helperPod, runHelperPod, type HelperOutcome } from './helper-pod.ts';
 import type { Plan } from './plan.ts';

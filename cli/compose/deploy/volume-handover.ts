@@ -6,7 +6,7 @@ import type { Application, AppService, KubeObject } from '../translate/context.t
 import { SERVICE_LABEL } from '../translate/names.ts';
 import { ONE_OFF } from '../translate/one-off.ts';
 import { idOf } from '../translate/translate.ts';
-import { templateOf, writesData, writtenVolumes } from '../translate/workload.ts';
+import { templateOf, writesData, writtenVolumes } from '../translate/pod-template.ts';
 import { hasFailed, isComplete, isOnLostMachine } from './progress.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { waitFor } from '../../client/waiting.ts';

@@ -5,7 +5,7 @@ import type { Container, Volume } from 'kubernetes-types/core/v1.d.ts';
 import type { KubeObject, ServiceContext } from './context.ts';
 import { containerPath } from './extension.ts';
 import { SERVICE_LABEL } from './names.ts';
-import { templateOf } from './workload.ts';
+import { templateOf } from './pod-template.ts';
 
 export const deployedWorkloads = ({ deployed = [], name }: ServiceContext): readonly KubeObject[] =>
   deployed.filter(

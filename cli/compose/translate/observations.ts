@@ -6,7 +6,7 @@
 import { hasCondition } from '../../client/common-fields.ts';
 import type { KubeObject, ServiceContext } from './context.ts';
 import { deployedWorkloads } from './deployed.ts';
-import { templateOf } from './workload.ts';
+import { templateOf } from './pod-template.ts';
 
 export const OBSERVED = 'skein.dev/compose-observed';
 

@@ -5,7 +5,7 @@ import { literal } from './container.ts';
 import type { AppService, KubeObject } from './context.ts';
 import { containerPath } from './extension.ts';
 import { compact, objectName, REVISION_LABEL, SERVICE_LABEL } from './names.ts';
-import { templateOf } from './workload.ts';
+import { templateOf } from './pod-template.ts';
 
 export const ONE_OFF = 'skein.dev/compose-one-off';
 

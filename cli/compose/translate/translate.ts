@@ -30,7 +30,8 @@ import { handOver, type Handover } from './proxy/handover.ts';
 import { aliasesOf, internalServices, publishingOf } from './services.ts';
 import { reportUnsupportedKeys } from './supported-keys.ts';
 import { isGuessedTask, isOneShot } from './role.ts';
-import { revisionOf, workloadsOf } from './workload.ts';
+import { revisionOf } from './pod-template.ts';
+import { workloadsOf } from './workload.ts';
 
 const pathText = (path: KeyPath): string =>
   path

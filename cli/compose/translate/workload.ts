@@ -12,6 +12,7 @@ import { compact, hashOf, metadataOf, REVISION_LABEL, selectorOf } from './names
 import { networkLabels } from './networks.ts';
 import { deviceAnnotations } from './host-mounts.ts';
 import { keepsRunning, OBSERVATIONS, OBSERVED } from './observations.ts';
+import { templateOf } from './pod-template.ts';
 import { replacesProxy } from './proxy/docker-clients.ts';
 import { isProxyLabel } from './proxy/handover.ts';
 import { isOneShot, isServer } from './role.ts';
@@ -247,32 +248,3 @@ function workloadOf(
   // Without a number in the file, `skein scale` or an autoscaler may set one.
   return { ...common, spec: compact({ replicas, ...rollout, strategy, template }) };
 }
-
-interface TemplateHolder {
-  readonly template: PodTemplateSpec;
-  readonly jobTemplate?: { readonly spec: TemplateHolder };
-}
-
-export function templateOf(workload: { readonly spec?: unknown }): PodTemplateSpec {
-  const spec = workload.spec as TemplateHolder;
-  return (spec.jobTemplate?.spec ?? spec).template;
-}
-
-export const revisionOf = (workload: KubeObject): string =>
-  templateOf(workload).metadata!.labels![REVISION_LABEL]!;
-
-/** The volumes with files that outlast the pod, and to which it may write: claims, paths of its machine, NFS exports. */
-export function writtenVolumes({ volumes = [], containers }: PodSpec): readonly string[] {
-  const mounts = (containers[0]!.volumeMounts ?? []).filter(({ readOnly }) => readOnly !== true);
-  return volumes
-    .filter(({ name }) => mounts.some((mount) => mount.name === name))
-    .flatMap(
-      ({ persistentVolumeClaim, hostPath, nfs }) =>
-        persistentVolumeClaim?.claimName ??
-        hostPath?.path ??
-        (nfs ? `${nfs.server}:${nfs.path}` : []),
-    );
-}
-
-export const writesData = (workload: KubeObject): boolean =>
-  writtenVolumes(templateOf(workload).spec!).length > 0;

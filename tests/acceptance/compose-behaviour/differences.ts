@@ -18,10 +18,6 @@ export const DIFFERENCES: Readonly<Record<string, readonly Difference[]>> = {
       warning: /never-1.restart has no effect: a container that fails is always restarted/,
     },
     {
-      listed: 'A server that exits with 0 is restarted',
-      answers: { 'server-0 is restarted': 'yes' },
-    },
-    {
       listed: 'A one-shot service does not run at each `up`',
       answers: { 'starts of a service with restart "no" after another up': '1' },
     },

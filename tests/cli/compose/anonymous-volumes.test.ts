@@ -6,7 +6,7 @@ import type { ServiceImage } from '../../../cli/compose/translate/service-image.
 import type { Application, KubeObject } from '../../../cli/compose/translate/context.ts';
 import { oneOffPod } from '../../../cli/compose/translate/one-off.ts';
 import { manifestsOf } from '../../../cli/compose/translate/translate.ts';
-import { revisionOf, templateOf } from '../../../cli/compose/translate/workload.ts';
+import { revisionOf, templateOf } from '../../../cli/compose/translate/pod-template.ts';
 import { translate } from './translation.ts';
 
 /** The service `db` with these keys, whose image declares these volumes, after `before` was deployed. */

@@ -17,7 +17,7 @@ import type {
   LocalContent,
 } from '../../../cli/compose/translate/context.ts';
 import { idOf, manifestsOf } from '../../../cli/compose/translate/translate.ts';
-import { templateOf } from '../../../cli/compose/translate/workload.ts';
+import { templateOf } from '../../../cli/compose/translate/pod-template.ts';
 import { file, translate } from './translation.ts';
 
 const folder = (text: string): LocalContent => ({

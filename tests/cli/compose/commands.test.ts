@@ -116,7 +116,9 @@ describe('`skein compose`', () => {
 
   for (const [line, message] of [
     ['stop', /no service in namespace shop: run `skein compose up`/],
-    ['run web ls', /run `skein compose up web` first/],
+    ['cp web:/a .', /web is not running/],
+    ['cp a b', /FILE SERVICE:FILE/],
+    ['run -v nothing:/a web ls', /no volume nothing/],
     ['exec web ls', /web is not running/],
     ['exec web', /Specify a command/],
     ['logs wbe', /wbe/],

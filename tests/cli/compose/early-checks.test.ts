@@ -31,7 +31,7 @@ describe('the ports of a deployment', () => {
   it('are refused if another project has them, with the remedy', () => {
     assert.match(
       portConflict(publishing(80), liveOf(), ofOther(hosted))!,
-      /80\/TCP: Ingress other\/site has it.*x-skein\.host/,
+      /80\/TCP: Ingress other\/site has it.*x-skein: \{ host: NAME \}/,
     );
     assert.match(
       portConflict(publishing(8080), liveOf(), ofOther(publishing(8080)))!,

@@ -19,7 +19,7 @@ const FOLDER = join(casesFolder(), 'compose');
 
 const REFUSED: Readonly<Record<string, RegExp>> = {
   'pihole-cloudflared-DoH': /compose.yaml:16: .*ipv4_address is not supported/,
-  portainer: /compose.yaml:9: .*docker.sock, which .* cannot be uploaded/,
+  portainer: /compose.yaml:9: .*docker.sock, but no Docker engine/,
   'wasmedge-mysql-nginx': /compose.yml:20: services.backend.runtime is not supported/,
 };
 

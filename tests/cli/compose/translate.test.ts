@@ -5,7 +5,7 @@ import type { Container, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { expandVariables } from '../../../actors/node/containers/manifest/variable-expansion.ts';
 import type { Application, AppService } from '../../../cli/compose/translate/context.ts';
 import { idOf, manifestsOf } from '../../../cli/compose/translate/translate.ts';
-import { revisionOf, templateOf } from '../../../cli/compose/translate/workload.ts';
+import { revisionOf, templateOf } from '../../../cli/compose/translate/pod-template.ts';
 import { file, translate } from './translation.ts';
 
 /** A project whose only service has these keys, from line 4 on. */
@@ -184,7 +184,7 @@ describe('the translation of a Compose project', () => {
       ['replicated', { requests: { storage: '50Gi' } }],
     );
     assert.deepEqual(specOf(app, 'Placement/placement'), { zones: ['a', 'b'] });
-    assert.match(app.warnings.join(), /other zones reach only declared ports/);
+    assert.deepEqual(app.warnings, []);
   });
 
   it('knows the claims of volumes that no active service uses, so that they are never deleted', () => {
@@ -208,7 +208,11 @@ describe('the translation of a Compose project', () => {
     ['x-skein: { mounts: { /a: host } }', 'errors', /no bind mount at \/a/],
     [`volumes: ['/srv/a:/a']\nx-skein: { mounts: { /a: host } }`, 'errors', /x-skein.machine/],
     [`volumes: ['./large:/www:ro']`, 'errors', /more than 1 MB.*Copy it into the image/],
-    [`volumes: ['/var/run/docker.sock:/s']`, 'errors', /cannot be uploaded/],
+    [`volumes: ['/var/run/docker.sock:/s']`, 'errors', /no Docker engine .* Remove the mount/],
+    [`volumes: ['/proc:/s']`, 'errors', /cannot be uploaded/],
+    [`ports: ['5432:5432']`, 'warnings', /that of a database/],
+    [`ports: ['25:25']`, 'warnings', /client_address: true/],
+    ['hostname: my_host', 'warnings', /becomes my-host/],
     ['user: postgres', 'warnings', /"postgres", whose ID a dry run cannot look up/],
     ['devices: [/dev/kvm]', 'errors', /name it with x-skein.machine/],
     ['devices: [nvidia.com/gpu=all]', 'errors', /a path below \/dev, or use `gpus`/],

@@ -46,8 +46,12 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
   'It needs a kernel that enforces network policies, and changes only its own copy.': [
     'backup verify',
   ],
-  'It is the first step of `deploy`, and changes no service.': ['compose pull'],
-  'It needs tar in a container, which is not simulated.': ['volumes import', 'volumes export'],
+  'It is the first step of `deploy`, and changes no service.': ['compose pull', 'compose build'],
+  'It needs tar in a container, which is not simulated.': [
+    'volumes import',
+    'volumes export',
+    'compose cp',
+  ],
   "It is one write, and has no effect on an owner's site, which has the newest format level.": [
     'upgrade finish',
   ],
@@ -70,7 +74,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
 
 /** Together, these have every step that runs another command. */
 const TOURS: readonly Sequence[] = [
-  '1 project: add aws 2 kill=6; again; wait 20; move-volume last interrupt=1; again; backup; restore; replace kill=4; again; deploy; rollback; restart db; down; down undeploy; erase; drain web; uncordon; reboot second; look; lose last; remove first',
+  '1 project: add aws 2 kill=6; again; wait 20; move-volume last interrupt=1; again; backup; restore; replace kill=4; again; deploy; rollback; rename-volume; restart db; down; down undeploy; erase; drain web; uncordon; reboot second; look; lose last; remove first',
   '1 project: schedule; upgrade &; wait 3; cancel-upgrade; wait 30; upgrade',
   '1 files goal: move office; evacuate office; wait 30; open office; cordon aws-p01; erase files; purge; apply files; wait 20; lost paris',
   '1 project: add office 1; add paris 1; wait 45; protect zone; wait 20; retire paris',

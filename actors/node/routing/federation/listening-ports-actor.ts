@@ -4,8 +4,10 @@
 import { ok, type Actor, type Context } from '../../../../runtime/index.ts';
 import { wantsVirtualIp } from '../../../kinds/core/service-annotations.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { LISTENING_PORTS, withListeningPorts } from '../../../kinds/pod/listening-ports.ts';
+import { LISTENING, withListeningPorts } from '../../../kinds/pod/listening-ports.ts';
 import type { ListeningPort } from '../../../kinds/pod/listening-ports.ts';
+import { withCondition } from '../../../kinds/meta/conditions.ts';
+import { timestamp } from '../../../kinds/meta/meta.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { SERVICE_LABEL } from '../../../objects/routing/service-slices.ts';
 
@@ -55,13 +57,15 @@ function observedPods({
 async function recordPorts(
   { objects, readPorts }: ListeningPortsOptions,
   uid: string,
+  nowMs: number,
 ): Promise<void> {
   const found = await readPorts(uid);
   const pod = objects.view.getByUid('Pod', uid);
   const value = pod && withListeningPorts(pod, found);
   if (pod === undefined || value === undefined) return;
-  const annotations = { ...pod.metadata.annotations, [LISTENING_PORTS]: value };
-  const object = { ...pod, metadata: { ...pod.metadata, annotations } };
+  const condition = { type: LISTENING, status: 'True', message: value };
+  const conditions = [...withCondition(pod.status?.conditions, condition, timestamp(nowMs))];
+  const object = { ...pod, status: { ...pod.status, conditions } };
   await objects.write([{ type: 'update', kind: 'Pod', object }]);
 }
 
@@ -71,7 +75,9 @@ function check(state: ListeningPortsState, ctx: Context<ListeningPortsMessage>):
   const due: string[] = [];
   let nextMs = nowMs + READ_INTERVAL_MS;
   for (const { metadata } of observedPods(state)) {
-    let { firstMs, dueMs } = state.observed.get(metadata.uid) ?? { firstMs: nowMs, dueMs: nowMs };
+    const known = state.observed.get(metadata.uid);
+    const firstMs = known?.firstMs ?? nowMs;
+    let dueMs = known?.dueMs ?? nowMs;
     if (dueMs <= nowMs) {
       due.push(metadata.uid);
       dueMs = nowMs + (nowMs - firstMs < STARTING.forMs ? STARTING.intervalMs : READ_INTERVAL_MS);
@@ -84,7 +90,7 @@ function check(state: ListeningPortsState, ctx: Context<ListeningPortsMessage>):
   state.isReading = true;
   ctx.run(
     async () => {
-      for (const uid of due) await recordPorts(state, uid);
+      for (const uid of due) await recordPorts(state, uid, ctx.clock.wallMs());
       return ok(undefined);
     },
     () => ({ type: 'checked' }),

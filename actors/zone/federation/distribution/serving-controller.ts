@@ -18,7 +18,8 @@ import {
   slicesOfService,
 } from '../../../objects/routing/service-slices.ts';
 import { charterKey, ownZone, spreadOf, zonesPrefix } from '../../../objects/federation/charter.ts';
-import { LISTENING_PORTS } from '../../../kinds/pod/listening-ports.ts';
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { listeningPortsOf } from '../../../kinds/pod/listening-ports.ts';
 import { reportEndpoints } from '../../../objects/federation/endpoint-reports.ts';
 import type { EndpointReport } from '../../../objects/federation/endpoint-reports.ts';
 import { localSlices } from '../../../objects/federation/local-endpoints.ts';
@@ -125,12 +126,12 @@ function keysOf(change: ObjectChange, view: ObjectView, records: StoreView): rea
     return [...services.map(keyFor('services')), ...aliases];
   }
   // A pod's labels and listening ports are part of the report, and may change without a change of its slices.
+  if (spreadOf(records, key.namespace) === undefined) return [];
   const [now, before] = [object, previous].map((one) => [
     one?.metadata.labels ?? null,
-    one?.metadata.annotations?.[LISTENING_PORTS] ?? null,
+    listeningPortsOf((one ?? {}) as Pod),
   ]);
-  const isSpread = spreadOf(records, key.namespace) !== undefined;
-  if (!isSpread || sameJson(now!, before!)) return [];
+  if (sameJson(now!, before!)) return [];
   const pod = (object ?? previous)?.metadata.uid ?? '';
   return view
     .listLeadingTo('EndpointSlice', { pod })

@@ -32,7 +32,7 @@ export function proxyKindOf(service: ComposeService): ProxyKind | undefined {
   if (PROXY_COMPANION.test(repository)) return undefined;
   if (/(^|\/)traefik$/.test(repository)) return 'traefik';
   if (service.command?.some((word) => /^--providers\.(docker|swarm)/i.test(word))) return 'traefik';
-  if (/caddy-docker-proxy$/.test(repository) || service.command?.includes('docker-proxy'))
+  if (repository.endsWith('caddy-docker-proxy') || service.command?.includes('docker-proxy'))
     return 'caddy';
   const isNginx =
     /(^|\/)nginx-proxy$/.test(repository) ||

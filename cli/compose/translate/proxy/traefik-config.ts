@@ -13,7 +13,8 @@ const STATIC_FILES = ['/etc/traefik', ''].flatMap((directory) =>
 
 function flatten(value: unknown, key: string): readonly (readonly [string, string])[] {
   if (Array.isArray(value) && !value.some(isObject)) return [[key, value.join()]];
-  if (typeof value !== 'object' || value === null) return [[key, String(value ?? true)]];
+  if (typeof value !== 'object' || value === null)
+    return [[key, typeof value === 'string' ? value : JSON.stringify(value ?? true)]];
   const inner = Object.entries(value).flatMap(([name, one]) =>
     flatten(one, key === '' ? name.toLowerCase() : `${key}.${name.toLowerCase()}`),
   );

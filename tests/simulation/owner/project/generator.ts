@@ -29,6 +29,7 @@ const OPERATIONS: readonly StepKind[] = [
   { weight: 2, make: () => ['deploy'] },
   { weight: 2, make: (among) => [`deploy ${among('db', 'web')}`] },
   { weight: 1, make: () => ['deploy', 'rollback'] },
+  { weight: 1, make: () => ['rename-volume'] },
   { weight: 1, make: () => ['protect machine'] },
   { weight: 2, make: (among) => [`move-volume ${among('first', 'second', 'last')}`] },
   { weight: 1, make: () => ['backup'] },

@@ -1,10 +1,11 @@
 // The versions of the owner's Compose project: a database with a volume, a built web service, and perhaps an agent.
 
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { appOfPod, MOUNT_PATH, NAMESPACE } from '../applications.ts';
 
 export const CLAIM = 'data';
+export const RENAMED_FILE = 'renamed.yaml';
 const SERVICES = ['db', 'web', 'agent'] as const;
 
 /** The keys of each service that say what it runs. */
@@ -64,4 +65,12 @@ export function writeProject(
     JSON.stringify({ name: NAMESPACE, 'x-skein': { survive }, services, volumes }),
   );
   writeFileSync(join(home, 'Dockerfile'), programs.dockerfile(number, broken === 'web'));
+}
+
+/** Writes a second Compose file, in which the database's volume has another name. */
+export function writeRenamedVolume(home: string): void {
+  const project = JSON.parse(readFileSync(join(home, 'compose.yaml'), 'utf8'));
+  project.services.db.volumes = [`renamed:${MOUNT_PATH}`];
+  project.volumes = { renamed: project.volumes[CLAIM] };
+  writeFileSync(join(home, RENAMED_FILE), JSON.stringify(project));
 }

@@ -9,7 +9,13 @@ import {
   mayStop,
   START_SECONDS,
 } from './database-steps.ts';
-import { CLAIM, VERSION_LABEL, writeProject } from './project-files.ts';
+import {
+  CLAIM,
+  RENAMED_FILE,
+  VERSION_LABEL,
+  writeProject,
+  writeRenamedVolume,
+} from './project-files.ts';
 import {
   alternativesTo,
   chooseMachine,
@@ -79,6 +85,21 @@ const rollBack: PlanOperation = (owner) =>
         isPlanned: true,
         isPossible: () => false,
         brokenPromise: () => unlessWriting(owner),
+      };
+
+/** Deploys a file in which the volume was renamed by mistake, which must be refused. */
+const renameVolume: PlanOperation = (owner) =>
+  owner.project.isStopped || owner.project.workingVersion === undefined
+    ? undefined
+    : {
+        line: `deploy -f ${RENAMED_FILE} --timeout 90s`,
+        isObsolete: () => owner.project.isStopped,
+        prepare: async () => {
+          writeRenamedVolume(owner.home);
+          return true;
+        },
+        isPossible: () => false,
+        brokenPromise: async () => 'the database has got an empty volume',
       };
 
 const CLASS_OF_GOAL = { machine: 'replicated', zone: 'geo-replicated' } as const;
@@ -207,6 +228,7 @@ const erase: PlanOperation = (owner) => {
 export const PROJECT_OPERATIONS: Readonly<Record<string, PlanOperation>> = {
   deploy,
   rollback: rollBack,
+  'rename-volume': renameVolume,
   protect,
   'move-volume': moveVolume,
   move: moveToZone,

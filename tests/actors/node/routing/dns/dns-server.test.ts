@@ -18,11 +18,13 @@ const forward = (question: Buffer): Promise<Buffer | undefined> => {
   const answers = asked?.name === EXTERNAL.name && asked.type === 'A' ? [EXTERNAL] : [];
   return Promise.resolve(encode({ type: 'response', id, questions, answers }));
 };
+const COMPOSE_CLIENT = '10.244.1.9';
 const serverOf = (seen: ObjectView, ask = forward) =>
   createDnsServer({
     ranges: () => ['10.96.0.0/12', 'fd00:96::/108'],
     view: seen,
     forwarderFor: () => ask,
+    bareNamespaceOf: (client) => (client === COMPOSE_CLIENT ? 'default' : undefined),
   });
 const answer = serverOf(view);
 
@@ -50,6 +52,22 @@ async function ask(name: string, type: Question['type'], over: Partial<Packet> =
     authority: authorities.map((record) => `${record.type} ${record.name}`).join(),
   };
 }
+
+describe('a name without the search list', () => {
+  const addressesFor = async (client: string, name: string): Promise<readonly string[]> => {
+    const question = encode({ type: 'query', id: 4, questions: [{ name, type: 'A' }] });
+    return (decode((await answer(question, true, client))!).answers ?? []).map(printData);
+  };
+
+  it("is a Service of a Compose pod's namespace, and of no other pod's", async () => {
+    assert.deepEqual(await addressesFor(COMPOSE_CLIENT, 'web'), ['10.96.7.7']);
+    assert.deepEqual(await addressesFor(CLIENT, 'web'), []);
+  });
+
+  it('is forwarded if no Service has it', async () => {
+    assert.deepEqual(await addressesFor(COMPOSE_CLIENT, 'www.example.com'), ['192.0.2.80']);
+  });
+});
 
 describe('names of the cluster', () => {
   const table: readonly (readonly [string, Question['type'], string])[] = [
