@@ -12,9 +12,11 @@ export interface ExecSettings {
 
 /** The exit code of a shell for a command that cannot be run. */
 const CANNOT_RUN = 126;
+/** The exit code if the user exists, but the container cannot change to it. */
+export const CANNOT_CHANGE_USER = 125;
 
 /** Images have different programs that change the user, so the first that works is taken. */
-const AS_USER = `fail() { echo "skein: $1" >&2; exit ${CANNOT_RUN}; }
+const AS_USER = `fail() { echo "skein: $1" >&2; exit \${2:-${CANNOT_RUN}}; }
 user=\${1%%:*}; group=\${1#"$user"}; group=\${group#:}; shift
 uid=; gid=0; HOME=/; account=
 [ ! -r /etc/passwd ] || while IFS=: read -r name _ id primary _ home _; do
@@ -36,7 +38,7 @@ for switch in "setpriv --reuid=$uid --regid=$gid --groups=$gid$others" \\
   "nsenter -F -S $uid -G $gid --" "chpst -u $uid:$gid"; do
   if $switch sh -c : 2>/dev/null </dev/null; then exec $switch "$@"; fi
 done
-fail "the container cannot change to user $user: use skein compose run -u $user"`;
+fail "the container cannot change to user $user: use skein compose run -u $user" ${CANNOT_CHANGE_USER}`;
 
 const IN_DIRECTORY = `cd -- "$1" || exit ${CANNOT_RUN}; shift; exec "$@"`;
 const DETACHED = `command -v "$1" >/dev/null || { echo "skein: $1: not found" >&2; exit 127; }

@@ -10,7 +10,7 @@ import { pathTo } from '../client/streams/joined-terminal.ts';
 import { waitFor, withDeadline } from '../client/waiting.ts';
 import { asFailure, isForbidden, refused } from '../shell/failure.ts';
 import type { ProjectContext } from './deploy/project-objects.ts';
-import { wrappedCommand } from './exec-wrapper.ts';
+import { CANNOT_CHANGE_USER, wrappedCommand } from './exec-wrapper.ts';
 import { compact } from './translate/names.ts';
 
 const PREFIX = 'as-root-';
@@ -43,16 +43,15 @@ async function mayBecome(
     isDetached: false,
   });
   const path = client.api.pods(namespace).path(pod.metadata!.name, { subresource: 'exec' });
-  let message = '';
-  const err = new PassThrough().on('data', (chunk: Buffer) => (message += chunk.toString()));
+  const err = new PassThrough().resume();
   const wants = { container: pod.spec!.containers[0]!.name, stdin: false, tty: false };
-  await runExec(client, pathTo(path, argv, wants), {
+  const exitCode = await runExec(client, pathTo(path, argv, wants), {
     input: undefined,
     out: err,
     err,
     interrupted: terminal.interrupted,
   });
-  return !message.includes('cannot change to user');
+  return exitCode !== CANNOT_CHANGE_USER;
 }
 
 const runningHelper = ({ status }: Pod): string | undefined =>

@@ -16,8 +16,7 @@ const DATABASE = 'deployment/db';
 const OVERRIDE = `x-skein: { survive: zone }
 services:
   web: { x-skein: !reset null }
-  db: { expose: [5432], environment: { PGUSER: postgres } }
-  cache: { expose: [6379] }
+  db: { environment: { PGUSER: postgres } }
 volumes:
   db-data: { x-skein: { size: 300Mi } }
 `;

@@ -4,8 +4,7 @@ import type { Volume, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
 import type { ComposeProject, ComposeService, KeyPath } from '../project.ts';
 import type { ServiceExtension } from './extension.ts';
-import type { Handover } from './proxy/handover.ts';
-import type { Route } from './route.ts';
+import type { Handover, Route } from './route.ts';
 import type { ServiceImage } from './service-image.ts';
 import type { CommonSpec, CommonStatus } from '../../client/common-fields.ts';
 

@@ -1,5 +1,7 @@
 // An HTTP route of a Compose service, whether `x-skein` or the labels for a proxy describe it.
 
+import type { KeyPath } from '../project.ts';
+
 export interface Route {
   readonly host: string;
   readonly path: string;
@@ -29,6 +31,24 @@ export interface Route {
   /** An empty value removes the header. */
   readonly requestHeaders?: Readonly<Record<string, string>>;
   readonly responseHeaders?: Readonly<Record<string, string>>;
+}
+
+export interface ProxyRoute extends Route {
+  /** The key of the service that answers. Undefined if none of the project does. */
+  readonly service: string | undefined;
+  /** Where the route is configured. */
+  readonly at: KeyPath;
+  /** Of two routes that match a request, the higher one gets it. */
+  readonly priority: number;
+}
+
+export type HandedRoute = ProxyRoute & { readonly service: string };
+
+export interface Handover {
+  /** The routes that the ingress serves in place of the proxy. */
+  readonly routes: readonly HandedRoute[];
+  /** The routes that the proxy protects, whether it is replaced or not. */
+  readonly guarded: readonly ProxyRoute[];
 }
 
 /** Whether the route keeps some visitors out. */

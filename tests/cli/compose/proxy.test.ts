@@ -253,6 +253,17 @@ describe("Traefik's labels", () => {
     );
   });
 
+  it("are refused if the proxy's settings are in its image", () => {
+    const proxy = { ...TRAEFIK, command: [], build: 'proxy' };
+    assert.equal(answerTo(projectWith({ proxy, web: web({}) }), 'a.test/'), 'refused');
+  });
+
+  it("work without a proxy in the project, with a warning about that one's settings", () => {
+    const app = projectWith({ web: web({ 'routers.web.tls': 'false' }) });
+    assert.equal(answerTo(app, 'a.test/'), 'http web:80');
+    assert.match(app.warnings.join(), /cannot see the proxy's own configuration/);
+  });
+
   it('expose no service that the proxy does not', () => {
     const proxy = {
       ...TRAEFIK,
@@ -324,7 +335,12 @@ describe("nginx-proxy's variables", () => {
         acme,
         web: {
           image: 'web',
-          environment: { VIRTUAL_HOST: 'a.test,b.test', VIRTUAL_PORT: 3000, ...environment },
+          environment: {
+            VIRTUAL_HOST: 'a.test,b.test',
+            VIRTUAL_PORT: 3000,
+            LETSENCRYPT_HOST: 'a.test',
+            ...environment,
+          },
         },
       },
       contents,

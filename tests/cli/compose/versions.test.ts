@@ -181,11 +181,12 @@ describe('a Compose project', () => {
       'one',
     );
     const { out } = await compose('history');
-    assert.deepEqual(out.match(/^\d+/gm), ['2', '3', '4', '5', '6']);
-    assert.match(out, /rollback to 1\n$/);
+    assert.deepEqual(out.match(/^\d+/gm), ['1', '2', '3', '4', '5', '6']);
+    assert.match(out, /^6 .* rollback to 1 /m);
+    await compose('up');
     assert.match(
       (await attempt('rollback 1')).err,
-      /no version 1\. The project has: 2, 3, 4, 5, 6/,
+      /no version 1\. The project has: 2, 3, 4, 5, 6, 7/,
     );
   });
 

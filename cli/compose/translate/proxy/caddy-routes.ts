@@ -3,7 +3,7 @@
 // `caddy` names a site, and `caddy.DIRECTIVE.OPTION` is a line inside it. Sites with the same address are merged.
 
 import type { KeyPath } from '../../project.ts';
-import type { Route } from '../route.ts';
+import type { Route, ProxyRoute } from '../route.ts';
 import {
   isPublicWebPort,
   PRIVATE_RANGES,
@@ -11,7 +11,7 @@ import {
   withAllowList,
   withUsers,
 } from './proxy-routes.ts';
-import type { ProxyInput, ProxyRoute } from './proxy-routes.ts';
+import type { ProxyInput } from './proxy-routes.ts';
 
 interface Directive {
   readonly name: string;

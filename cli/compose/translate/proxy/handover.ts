@@ -4,7 +4,15 @@ import type { ComposeService, KeyPath } from '../../project.ts';
 import type { Reporter, TranslationInput } from '../context.ts';
 import { EXTENSION, isHostName } from '../extension.ts';
 import { untranslatableText } from '../ingresses.ts';
-import { isGuarded, routeText, routeUrl, type Route } from '../route.ts';
+import {
+  isGuarded,
+  routeText,
+  routeUrl,
+  type Route,
+  type ProxyRoute,
+  type HandedRoute,
+  type Handover,
+} from '../route.ts';
 import { caddyRoutes } from './caddy-routes.ts';
 import {
   proxyKindOf,
@@ -14,7 +22,7 @@ import {
   type ProxyKind,
 } from './docker-clients.ts';
 import { nginxProxyRoutes } from './nginx-proxy-routes.ts';
-import type { ProxyInput, ProxyRoute } from './proxy-routes.ts';
+import type { ProxyInput } from './proxy-routes.ts';
 import { traefikRoutes } from './traefik-routes.ts';
 
 const READERS: Readonly<Record<ProxyKind, (input: ProxyInput) => readonly ProxyRoute[]>> = {
@@ -74,8 +82,6 @@ function reachable(all: readonly ProxyRoute[]): readonly ProxyRoute[] {
   return answering.filter((route) => visible.has(route));
 }
 
-export type HandedRoute = ProxyRoute & { readonly service: string };
-
 /** A closed route stays as a refusal, because a wider route would otherwise serve its requests. */
 function settle(
   { project }: TranslationInput,
@@ -118,13 +124,6 @@ const proxyKeyOf = ({ labels, deploy, environment = {} }: ComposeService): KeyPa
   return Object.keys({ ...labels, ...deploy?.labels }).some(isProxyLabel) ? ['labels'] : undefined;
 };
 
-export interface Handover {
-  /** The routes that the ingress serves in place of the proxy. */
-  readonly routes: readonly HandedRoute[];
-  /** The routes that the proxy protects, whether it is replaced or not. */
-  readonly guarded: readonly ProxyRoute[];
-}
-
 export function handOver(input: TranslationInput, reporter: Reporter): Handover {
   const { project } = input;
   const isReplaced = replacesProxy(project.model);
@@ -136,6 +135,11 @@ export function handOver(input: TranslationInput, reporter: Reporter): Handover 
     reporter.warn(
       [EXTENSION, 'replace_proxy'],
       `finds no route of Traefik, nginx-proxy or caddy-docker-proxy: set ${EXTENSION}.host on the services that visitors open`,
+    );
+  if (isReplaced && read.length > 0 && replacedProxies(project).length === 0)
+    reporter.warn(
+      [EXTENSION, 'replace_proxy'],
+      "cannot see the proxy's own configuration, since the project has no proxy: if that protects a route, set x-skein.password or x-skein.allow",
     );
   if (isReplaced) return { routes, guarded };
   const shown = routes.map((route) => `${routeText(route)} → ${route.service}`).join('; ');

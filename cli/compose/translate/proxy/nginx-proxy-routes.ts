@@ -2,7 +2,7 @@
 
 import { posix } from 'node:path';
 import type { ComposeService } from '../../project.ts';
-import type { Route } from '../route.ts';
+import type { Route, ProxyRoute } from '../route.ts';
 import {
   isPublicWebPort,
   listOf,
@@ -11,7 +11,7 @@ import {
   withAllowList,
   withUsers,
 } from './proxy-routes.ts';
-import type { ProxyInput, ProxyRoute, TextFile } from './proxy-routes.ts';
+import type { ProxyInput, TextFile } from './proxy-routes.ts';
 
 /** Directives that refuse or divert requests. */
 const RESTRICTION =
@@ -78,11 +78,12 @@ function routesOfService(
     input.warn(at('VIRTUAL_HOST_MULTIPORTS'), 'is not served: use VIRTUAL_HOST or x-skein.host');
   const hosts = listOf(variable('VIRTUAL_HOST')?.toLowerCase());
   const method = variable('HTTPS_METHOD') ?? input.proxy?.service.environment?.['HTTPS_METHOD'];
-  const hasCertificate = ['LETSENCRYPT_HOST', 'ACME_HOST', 'CERT_NAME'].some(variable);
-  const tls =
-    method !== 'nohttps' &&
-    isPublicWebPort(input, 443) &&
-    (hasCertificate || input.proxy !== undefined);
+  const hasCertificate =
+    ['LETSENCRYPT_HOST', 'ACME_HOST', 'CERT_NAME'].some(variable) ||
+    input.proxy?.service.volumes?.some(
+      ({ type, target }) => type === 'bind' && target.startsWith('/etc/nginx/certs'),
+    ) === true;
+  const tls = method !== 'nohttps' && isPublicWebPort(input, 443) && hasCertificate;
   const [path = '/', protocol = 'http'] = ['VIRTUAL_PATH', 'VIRTUAL_PROTO'].map(variable);
   const obstacle = [
     !tls &&

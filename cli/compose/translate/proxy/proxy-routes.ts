@@ -1,20 +1,11 @@
-// What the readers of the proxies' configurations share: their input, their result, and the files of a proxy.
+// What the readers of the proxies' configurations share: their input, and the files of a proxy.
 
 import { posix, resolve } from 'node:path';
 import { parsePasswords, PASSWORD_RULE } from '../../../../actors/index.ts';
-import type { ComposeService, KeyPath } from '../../project.ts';
+import type { ComposeService } from '../../project.ts';
 import type { Reporter, TranslationInput } from '../context.ts';
 import { containerPath, isAddressRange } from '../extension.ts';
 import type { Route } from '../route.ts';
-
-export interface ProxyRoute extends Route {
-  /** The key of the service that answers. Undefined if none of the project does. */
-  readonly service: string | undefined;
-  /** Where the route is configured. */
-  readonly at: KeyPath;
-  /** Of two routes that match a request, the higher one gets it. */
-  readonly priority: number;
-}
 
 /** The host of a route for all hosts. */
 export const ANY_HOST = '';

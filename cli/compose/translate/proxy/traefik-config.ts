@@ -84,7 +84,10 @@ export function traefikConfig(input: ProxyInput): TraefikConfig {
   const files = provided === undefined ? [] : proxyFiles(input, provided);
   const dynamic = settingsOfFiles(files);
   const isMissing = provided !== undefined && (dynamic === undefined || files.length === 0);
-  const unreadable = ofFile === undefined ? (found?.path ?? named) : undefined;
+  const isHidden =
+    input.proxy?.service.build !== undefined || proxyFiles(input, STATIC_FILES[0]!) === 'unknown';
+  const implied = given.size === 0 && isHidden ? STATIC_FILES[0] : undefined;
+  const unreadable = ofFile === undefined ? (found?.path ?? named ?? implied) : undefined;
   return {
     settings,
     dynamic: dynamic ?? new Map(),

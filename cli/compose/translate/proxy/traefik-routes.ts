@@ -1,14 +1,8 @@
 // The routes that Traefik would serve for a project, from its labels and the proxy's own configuration. Pure.
 
 import type { ComposeService, KeyPath } from '../../project.ts';
-import { isGuarded, type Route } from '../route.ts';
-import {
-  ANY_HOST,
-  isPublicWebPort,
-  listOf,
-  type ProxyInput,
-  type ProxyRoute,
-} from './proxy-routes.ts';
+import { isGuarded, type Route, type ProxyRoute } from '../route.ts';
+import { ANY_HOST, isPublicWebPort, listOf, type ProxyInput } from './proxy-routes.ts';
 import {
   below,
   labelSettings,
@@ -195,7 +189,9 @@ function routesOfRouter(reading: Reading, source: Source, name: string): readonl
   const priority = Number(router.get('priority')) || rule.length;
   return entries.flatMap((entry) =>
     parseRule(rule).flatMap(({ condition, ...match }) => {
-      const tls = hasTls(router) || entry.hasTls;
+      // Of another project's proxy, only a router that names its entry point tells whether that has TLS.
+      const tls =
+        hasTls(router) || (entry.hasTls && (input.proxy !== undefined || wanted.length > 0));
       const closed = obstacleAt(reading, entry, router, tls);
       const plain: Route = {
         host: ANY_HOST,
