@@ -14,6 +14,8 @@ import { ENGINES, startProbeRunner, type ProjectRun } from './compose-probe/runs
 import { useSite } from './site-fixture.ts';
 
 const GUIDE = 'docs/guides/compose-differences.md';
+/** Most of a deployment is waiting. */
+const CONCURRENCY = Number(process.env['SKEIN_PROBE_CONCURRENCY'] ?? 3);
 
 function storeRun(name: string, run: ProjectRun): void {
   const folder = process.env['SKEIN_PROBE_RESULTS'];
@@ -47,16 +49,20 @@ describe('what a Compose service sees, compared with Docker', function () {
     packages: ['docker.io', 'ca-certificates'],
     moreFiles: async () => [await fetchCompose('2.40.1')],
   });
-  let runProject: Awaited<ReturnType<typeof startProbeRunner>>;
+  const runs = new Map<string, Promise<ProjectRun>>();
   before(async () => {
-    runProject = await startProbeRunner(site());
+    const runProject = await startProbeRunner(site(), CONCURRENCY);
+    for (const project of projects) {
+      const run = runProject(project);
+      runs.set(project.name, run);
+      // The project's test reports a failure.
+      run.then((result) => storeRun(project.name, result)).catch(() => undefined);
+    }
   });
 
   for (const project of projects) {
     it(`is the same, or differs as listed: ${project.name}`, async () => {
-      const run = await runProject(project);
-      storeRun(project.name, run);
-      const problems = problemsOf(run);
+      const problems = problemsOf(await runs.get(project.name)!);
       if (problems.length > 0) assert.fail(`${project.name}: ${problems.join('\n')}`);
     });
   }

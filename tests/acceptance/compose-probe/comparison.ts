@@ -41,6 +41,7 @@ function dumpOf({ log, machineAddress }: EngineRun, key: string, service: Compos
       text,
     );
   const normalised = (name: string, value: string): readonly [string, string] => {
+    if (name.startsWith('env ') && own.includes(value)) return [name, nameAddress(value)];
     if (name === 'env HOSTNAME') return [name, withoutHostName(value)];
     if (!/^(host|hosts|resolv\.conf|own|request|published) /.test(name)) return [name, value];
     const plain = value.replaceAll(/\[::ffff:([\d.]+)\]/g, '$1').replaceAll(/\b\d+(\.\d+){3}\b/g, nameAddress);

@@ -117,6 +117,7 @@ function serviceLines({ model, directory, tasks, images }: ProbePlan, key: strin
   const dependencies = Object.keys(service.depends_on ?? {}).filter((one) => !tasks.includes(one));
   const entrypoint = [
     '/probe',
+    `project=${model.name}`,
     key,
     tasks.includes(key) ? 'task' : 'server',
     [...new Set(ports)].join(),
@@ -130,7 +131,7 @@ function serviceLines({ model, directory, tasks, images }: ProbePlan, key: strin
     awaitedWith(model, 'service_healthy').includes(key);
   const healthcheck = {
     test: ['CMD', '/bin/test', '-e', '/dev/shm/.probe-ready'],
-    interval: '1s',
+    interval: '3s',
     timeout: '10s',
     retries: 60,
   };

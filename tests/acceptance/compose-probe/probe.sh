@@ -1,12 +1,12 @@
 #!/bin/sh
 # The probe: prints all that a service's main process can see, as lines of `probe<TAB>SERVICE<TAB>KEY<TAB>VALUE`.
 #
-#   /probe SERVICE task|server PORTS MOUNTS DEPENDENCIES NAMES [ARGUMENT…]
+#   /probe project=NAME SERVICE task|server PORTS MOUNTS DEPENDENCIES NAMES [ARGUMENT…]
 #
 # Lists are separated by commas. An entry of DEPENDENCIES or NAMES is NAME:PORT. The arguments are only printed.
 
-service=$1 role=$2 ports=$3 mounts=$4 dependencies=$5 names=$6
-shift 6
+service=$2 role=$3 ports=$4 mounts=$5 dependencies=$6 names=$7
+shift 7
 PATH=/bin
 trap 'exit 0' TERM INT QUIT
 
@@ -126,7 +126,6 @@ for entry in $(words "$dependencies"); do
   say "dns at start ${entry%:*}" "$(query "${entry%:*}.")"
 done
 if [ "$role" = task ]; then
-  say started yes
   say done yes
   exit 0
 fi
@@ -135,9 +134,8 @@ for port in $(words "$ports"); do
   say_whether "listen $port" "PROBE_SERVICE=$service httpd -p $port -h /probe-www"
 done
 : >/dev/shm/.probe-ready
-say started yes
 # The test creates this file when all services are up.
-until [ -e /dev/shm/.probe-go ]; do sleep 0.5; done
+until [ -e /dev/shm/.probe-go ]; do sleep 1; done
 dump_names
 say done yes
 while :; do

@@ -18,13 +18,21 @@ const PROGRAMS: Readonly<Record<Engine, string>> = {
   docker: '/root/docker-compose',
   skein: 'skein compose',
 };
-const UP_TIMEOUT_S = 150;
+const UP_TIMEOUT_S = 240;
 const DUMP_TIMEOUT_MS = 30_000;
-const DUMP_INTERVAL_MS = 1_000;
+const DUMP_INTERVAL_MS = 2_500;
 const DEFAULT_FILES = ['compose', 'docker-compose'].flatMap((name) => [`${name}.yaml`, `${name}.yml`]);
 
-/** It reaches each probe through /proc, which is much faster than an `exec` for each service. */
-const ANNOUNCE_ALL_UP = `for root in /proc/[0-9]*/root; do [ ! -e $root/probe-www ] || touch $root/dev/shm/.probe-go || true; done`;
+/** Waits until the project's tasks have ended and its servers listen, and then notifies the servers. /proc is much faster than `exec`. */
+const announceAllUp = (project: string): string => `
+  memories() { grep -lsxzF project=${project} /proc/[0-9]*/cmdline | sed 's|cmdline$|root/dev/shm|'; }
+  for attempt in $(seq 30); do
+    waiting=
+    for memory in $(memories); do [ -e $memory/.probe-ready ] || waiting=yes; done
+    [ -n "$waiting" ] || break
+    sleep 1
+  done
+  for memory in $(memories); do touch $memory/.probe-go || true; done`;
 
 export interface EngineRun {
   readonly up: CommandResult;
@@ -132,33 +140,59 @@ async function runUnder(site: Site, engine: Engine, { model, name, flags }: Prep
     const expected = Object.entries(model.services)
       .filter(([key, { deploy, scale }]) => !omitted.includes(key) && (deploy?.replicas ?? scale) !== 0)
       .map(([key]) => key);
+    await machine.tryRun(announceAllUp(model.name));
     const deadlineMs = performance.now() + DUMP_TIMEOUT_MS;
-    const awaitLog = async (key: string, script: string): Promise<string> => {
-      for (;;) {
-        await machine.tryRun(script);
-        await delay(DUMP_INTERVAL_MS);
-        const { output } = await compose('logs');
-        const isComplete = expected.every((service) => output.includes(`probe\t${service}\t${key}\t`));
-        if (isComplete || performance.now() > deadlineMs) return output;
-      }
-    };
-    await awaitLog('started', '');
-    const log = await awaitLog('done', ANNOUNCE_ALL_UP);
+    const isComplete = (text: string): boolean =>
+      expected.every((service) => text.includes(`probe\t${service}\tdone\t`));
+    let log: string;
+    do {
+      await delay(DUMP_INTERVAL_MS);
+      log = (await compose('logs')).output;
+    } while (!isComplete(log) && performance.now() < deadlineMs);
     return { up, log: log + (await requestPublishedPorts(site, model, machineAddress)), machineAddress };
   } finally {
     await compose('down -v');
   }
 }
 
-export async function startProbeRunner(site: Site): Promise<(project: ProbedProject) => Promise<ProjectRun>> {
+/** What only one project can have at a time. A project with hosts needs the ingress's ports. */
+function exclusiveResourcesOf({ model, flags }: Prepared): readonly string[] {
+  const services = Object.values(model.services);
+  const usesIngress =
+    flags.includes('probe-edit.yaml') ||
+    services.some((service) => service['x-skein'] !== undefined || service.network_mode === 'host');
+  return [
+    `project ${model.name}`,
+    ...(usesIngress ? ['port 80', 'port 443'] : []),
+    ...services.flatMap(({ ports = [] }) => ports.map(({ published }) => `port ${published}`)),
+    ...services.flatMap(({ container_name: name }) => (name === undefined ? [] : `container ${name}`)),
+    ...[...Object.values(model.networks ?? {}), ...Object.values(model.volumes ?? {})].map(
+      ({ name }) => `resource ${name}`,
+    ),
+  ];
+}
+
+/** At most `concurrency` projects run at a time, however many are requested. */
+export async function startProbeRunner(
+  site: Site,
+  concurrency: number,
+): Promise<(project: ProbedProject) => Promise<ProjectRun>> {
   await installSkein(site);
   const publish = await startProbeRegistry(site);
+  const running = new Map<Promise<unknown>, readonly string[]>();
+  let lastPreparation: Promise<unknown> = Promise.resolve();
   return async (project) => {
-    const prepared = await prepare(site, publish, project);
-    const [docker, skein] = await Promise.all([
-      runUnder(site, 'docker', prepared),
-      runUnder(site, 'skein', prepared),
-    ]);
+    const preparation = lastPreparation.then(() => prepare(site, publish, project));
+    lastPreparation = preparation.catch(() => undefined);
+    const prepared = await preparation;
+    const resources = exclusiveResourcesOf(prepared);
+    const mustWait = (): boolean =>
+      running.size >= concurrency || [...running.values()].flat().some((one) => resources.includes(one));
+    while (mustWait()) await Promise.race(running.keys());
+    const runs = Promise.all([runUnder(site, 'docker', prepared), runUnder(site, 'skein', prepared)]);
+    const ended: Promise<unknown> = runs.catch(() => undefined).then(() => running.delete(ended));
+    running.set(ended, resources);
+    const [docker, skein] = await runs;
     return { model: prepared.model, docker, skein };
   };
 }
