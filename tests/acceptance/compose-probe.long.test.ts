@@ -25,16 +25,21 @@ function storeRun(name: string, run: ProjectRun): void {
 }
 
 function problemsOf(run: ProjectRun): readonly string[] {
-  if (run.docker.up.code !== 0) return ['not compared, because Docker failed:', run.docker.up.output];
+  if (run.docker.up.code !== 0)
+    return ['not compared, because Docker failed:', run.docker.up.output];
   if (run.skein.up.code !== 0) return ['refused or failed:', run.skein.up.output];
   const unlisted = differencesOf(run).filter((one) => entryFor(run, one) === undefined);
-  return unlisted.length === 0 ? [] : ['deployed, with unlisted differences:', ...describeDifferences(unlisted)];
+  return unlisted.length === 0
+    ? []
+    : ['deployed, with unlisted differences:', ...describeDifferences(unlisted)];
 }
 
 describe('the differences that the probe accepts', () => {
   it('are in the guide', () => {
     const guide = readFileSync(GUIDE, 'utf8');
-    const missing = DIFFERENCES.map(({ listed }) => listed).filter((words) => !guide.includes(words));
+    const missing = DIFFERENCES.map(({ listed }) => listed).filter(
+      (words) => !guide.includes(words),
+    );
     assert.deepEqual([...new Set(missing)], []);
   });
 });

@@ -3,18 +3,9 @@
 import type { ComposeService } from '../../../cli/compose/project.ts';
 import { groupBy } from '../../../runtime/index.ts';
 import { LAPTOP } from '../site.ts';
-import { DIFFERENCES, type ListedDifference } from './differences.ts';
+import { ABSENT, DIFFERENCES, type Difference, type ListedDifference } from './differences.ts';
 import { namesOf } from './override.ts';
 import { omittedServices, type EngineRun, type ProjectRun } from './runs.ts';
-
-export const ABSENT = '(absent)';
-
-export interface Difference {
-  readonly service: string;
-  readonly key: string;
-  readonly docker: string;
-  readonly skein: string;
-}
 
 type Dump = ReadonlyMap<string, string>;
 
@@ -37,15 +28,24 @@ function dumpOf({ log, machineAddress }: EngineRun, key: string, service: Compos
   };
   const withoutHostName = (text: string): string =>
     generated.reduce(
-      (rest, name) => rest.replaceAll(new RegExp(String.raw`(?<![\w-])${escaped(name)}(?![\w-])`, 'g'), 'GENERATED_NAME'),
+      (rest, name) =>
+        rest.replaceAll(
+          new RegExp(String.raw`(?<![\w.-])${escaped(name)}(?![\w-])`, 'g'),
+          'GENERATED_NAME',
+        ),
       text,
     );
   const normalised = (name: string, value: string): readonly [string, string] => {
     if (name.startsWith('env ') && own.includes(value)) return [name, nameAddress(value)];
+    if (name === 'network interfaces' && service.network_mode === 'host') return [name, 'MACHINE'];
     if (name === 'env HOSTNAME') return [name, withoutHostName(value)];
     if (!/^(host|hosts|resolv\.conf|own|request|published) /.test(name)) return [name, value];
-    const plain = value.replaceAll(/\[::ffff:([\d.]+)\]/g, '$1').replaceAll(/\b\d+(\.\d+){3}\b/g, nameAddress);
-    return name.startsWith('host') ? [withoutHostName(name), withoutHostName(plain)] : [name, plain];
+    const plain = value
+      .replaceAll(/\[::ffff:([\d.]+)\]/g, '$1')
+      .replaceAll(/\b\d+(\.\d+){3}\b/g, nameAddress);
+    return name.startsWith('host')
+      ? [withoutHostName(name), withoutHostName(plain)]
+      : [name, plain];
   };
   const groups = groupBy(
     lines.map(([name, value]) => normalised(name, value)),
@@ -68,12 +68,27 @@ export function differencesOf({ model, docker, skein }: ProjectRun): readonly Di
   return Object.entries(model.services)
     .filter(([service]) => !omitted.includes(service))
     .flatMap(([service, definition]) => {
-      const [ofDocker, ofSkein] = [dumpOf(docker, service, definition), dumpOf(skein, service, definition)];
-      const keys = ofDocker.has('done') && ofSkein.has('done') ? new Set([...ofDocker.keys(), ...ofSkein.keys()]) : ['done'];
+      const [ofDocker, ofSkein] = [
+        dumpOf(docker, service, definition),
+        dumpOf(skein, service, definition),
+      ];
+      const keys =
+        ofDocker.has('done') && ofSkein.has('done')
+          ? new Set([...ofDocker.keys(), ...ofSkein.keys()])
+          : ['done'];
       return [...keys]
         .filter(isCompared)
-        .map((key) => ({ service, key, docker: ofDocker.get(key) ?? ABSENT, skein: ofSkein.get(key) ?? ABSENT }))
-        .filter((one) => one.docker !== one.skein || (one.key === 'done' && one.skein === ABSENT && definition.deploy?.replicas !== 0));
+        .map((key) => ({
+          service,
+          key,
+          docker: ofDocker.get(key) ?? ABSENT,
+          skein: ofSkein.get(key) ?? ABSENT,
+        }))
+        .filter(
+          (one) =>
+            one.docker !== one.skein ||
+            (one.key === 'done' && one.skein === ABSENT && definition.deploy?.replicas !== 0),
+        );
     });
 }
 
@@ -81,22 +96,33 @@ const matches = (pattern: string | RegExp, text: string): boolean =>
   typeof pattern === 'string' ? pattern === text : pattern.test(text);
 
 /** The entry that explains a difference. An entry with a warning counts only if the deployment gave it for that service. */
-export function entryFor({ model, skein }: ProjectRun, difference: Difference): ListedDifference | undefined {
+export function entryFor(
+  { model, skein }: ProjectRun,
+  difference: Difference,
+): ListedDifference | undefined {
   const warnings = skein.up.output
     .split('\n')
-    .filter((line) => /^Warning: \S+:\d+: /.test(line) && line.includes(`services.${difference.service}.`));
+    .filter(
+      (line) =>
+        /^Warning: \S+:\d+: /.test(line) && line.includes(`services.${difference.service}.`),
+    );
   return DIFFERENCES.find(
     (entry) =>
       matches(entry.key, difference.key) &&
       matches(entry.docker, difference.docker) &&
       matches(entry.skein, difference.skein) &&
-      (entry.appliesTo?.(model.services[difference.service]!) ?? true) &&
+      (entry.appliesTo?.(model.services[difference.service]!, difference) ?? true) &&
       (entry.warning === undefined || warnings.some((line) => entry.warning!.test(line))),
   );
 }
 
 /** One line for each difference, with all the services that have it. */
 export function describeDifferences(differences: readonly Difference[]): readonly string[] {
-  const groups = groupBy(differences, ({ key, docker, skein }) => `${key}: Docker ${docker}; Skein ${skein}`);
-  return [...groups].map(([text, group]) => `${text} (${group.map(({ service }) => service).join(', ')})`);
+  const groups = groupBy(
+    differences,
+    ({ key, docker, skein }) => `${key}: Docker ${docker}; Skein ${skein}`,
+  );
+  return [...groups].map(
+    ([text, group]) => `${text} (${group.map(({ service }) => service).join(', ')})`,
+  );
 }

@@ -64,7 +64,10 @@ export function namesOf({ name: project, services }: ComposeModel): ReadonlyMap<
     .map((link) => [link.split(':').at(-1)!, link.split(':')[0]!] as const);
   // One service stands for all in the names that Docker generates.
   const generated = Object.entries(services)
-    .filter(([, service]) => service.container_name === undefined && service.networks?.['default'] !== undefined)
+    .filter(
+      ([, service]) =>
+        service.container_name === undefined && service.networks?.['default'] !== undefined,
+    )
     .slice(0, 1)
     .flatMap(([key]) => [
       [`${project}-${key}-1`, key] as const,
@@ -73,7 +76,12 @@ export function namesOf({ name: project, services }: ComposeModel): ReadonlyMap<
   return new Map([...declared, ...links, ...generated]);
 }
 
-function mountTargetsOf({ volumes = [], tmpfs = [], secrets = [], configs = [] }: ComposeService): readonly string[] {
+function mountTargetsOf({
+  volumes = [],
+  tmpfs = [],
+  secrets = [],
+  configs = [],
+}: ComposeService): readonly string[] {
   return [
     ...volumes.map(({ target }) => target),
     ...[tmpfs].flat().map((entry) => entry.split(':')[0]!),
@@ -105,7 +113,10 @@ const replaced = (key: string, value: unknown): string =>
   `${key}: !override ${JSON.stringify(value)}`;
 const dropped = (key: string): string => `${key}: !reset null`;
 
-function serviceLines({ model, directory, tasks, images }: ProbePlan, key: string): readonly string[] {
+function serviceLines(
+  { model, directory, tasks, images }: ProbePlan,
+  key: string,
+): readonly string[] {
   const service = model.services[key]!;
   const portOf = (other: string): number =>
     FIRST_PROBE_PORT + Object.keys(model.services).indexOf(other);

@@ -92,12 +92,12 @@ dump_files() {
 }
 
 query() {
-  if timeout 3 nslookup -type=a "$@" 2>/dev/null | grep -q '^Name:'; then echo address; else echo 'no address'; fi
+  if nslookup -type=a "$@" 2>/dev/null | grep -q '^Name:'; then echo address; else echo 'no address'; fi
 }
 
 # Prints the service that responds, and the client's address that it sees.
 request() {
-  response=$(timeout 5 wget -q -O - "http://$1/cgi-bin/client" 2>&1)
+  response=$(timeout 15 wget -q -O - "http://$1/cgi-bin/client" 2>&1)
   case $response in
   *'bad address'*) echo 'no address' ;;
   served*) echo "$response" ;;
@@ -108,12 +108,11 @@ request() {
 dump_names() {
   for entry in $(words "$names"); do
     name=${entry%:*}
-    {
-      say "request $name" "$(request "$entry")"
-      say "dns absolute $name" "$(query "$name.")"
-      say "dns 127.0.0.11 $name" "$(query "$name." 127.0.0.11)"
-    } &
+    # A connection that a network policy drops takes the whole timeout.
+    say "request $name" "$(request "$entry")" &
     pids="$pids $!"
+    say "dns absolute $name" "$(query "$name.")"
+    say "dns 127.0.0.11 $name" "$(query "$name." 127.0.0.11)"
   done
   wait $pids
 }

@@ -68,5 +68,5 @@ export function selectedProjects(): readonly ProbedProject[] {
       ? SET_FOLDERS.flatMap((parent) => projectsIn(parent, known))
       : projectsIn(further, (_, folder) => readSettings(folder));
   const names = process.env['SKEIN_COMPOSE_APPS']?.split(',');
-  return projects.filter(({ name }) => names?.includes(name) ?? true);
+  return names?.flatMap((wanted) => projects.filter(({ name }) => name === wanted)) ?? projects;
 }

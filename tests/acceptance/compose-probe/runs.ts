@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ComposeModel } from '../../../cli/compose/project.ts';
 import type { CommandResult } from '../shell.ts';
-import type { Site } from '../site.ts';
+import { serve, type Site } from '../site.ts';
 import { awaitedWith, overrideText, tcpPortsOf } from './override.ts';
 import { startProbeRegistry, type PublishProbe } from './probe-image.ts';
 import type { ProbedProject } from './projects.ts';
@@ -19,9 +19,12 @@ const PROGRAMS: Readonly<Record<Engine, string>> = {
   skein: 'skein compose',
 };
 const UP_TIMEOUT_S = 240;
-const DUMP_TIMEOUT_MS = 30_000;
+const DUMP_TIMEOUT_MS = 90_000;
 const DUMP_INTERVAL_MS = 2_500;
-const DEFAULT_FILES = ['compose', 'docker-compose'].flatMap((name) => [`${name}.yaml`, `${name}.yml`]);
+const DEFAULT_FILES = ['compose', 'docker-compose'].flatMap((name) => [
+  `${name}.yaml`,
+  `${name}.yml`,
+]);
 
 /** Waits until the project's tasks have ended and its servers listen, and then notifies the servers. /proc is much faster than `exec`. */
 const announceAllUp = (project: string): string => `
@@ -71,7 +74,9 @@ function explicitFlags(folder: string, flags: string): string {
   const find = (names: readonly string[]): readonly string[] =>
     names.filter((name) => existsSync(join(folder, name))).slice(0, 1);
   const overrides = DEFAULT_FILES.map((name) => name.replace('.', '.override.'));
-  return [flags, ...[...find(DEFAULT_FILES), ...find(overrides)].map((name) => `-f ${name}`)].join(' ');
+  return [flags, ...[...find(DEFAULT_FILES), ...find(overrides)].map((name) => `-f ${name}`)].join(
+    ' ',
+  );
 }
 
 const accountsOf = ({ services }: ComposeModel): readonly string[] =>
@@ -80,7 +85,11 @@ const accountsOf = ({ services }: ComposeModel): readonly string[] =>
   );
 
 /** Puts the same files on both machines. */
-async function prepare(site: Site, publish: PublishProbe, project: ProbedProject): Promise<Prepared> {
+async function prepare(
+  site: Site,
+  publish: PublishProbe,
+  project: ProbedProject,
+): Promise<Prepared> {
   const { name, folder, files = {}, setUp = '', edit = '' } = project;
   const directory = directoryOf(name);
   const write = (path: string, text: string): void => {
@@ -113,32 +122,48 @@ async function prepare(site: Site, publish: PublishProbe, project: ProbedProject
   for (const engine of ENGINES) createStandInFiles(site.machine(engine).root, directory, model);
   for (const network of Object.values(model.networks ?? {}).filter(({ external }) => external))
     await docker.tryRun(`docker network create ${network.name}`);
-  return { model, name, flags: `${flags} -f probe.yaml${edit === '' ? '' : ' -f probe-edit.yaml'}` };
+  return {
+    model,
+    name,
+    flags: `${flags} -f probe.yaml${edit === '' ? '' : ' -f probe-edit.yaml'}`,
+  };
 }
 
-async function requestPublishedPorts(site: Site, model: ComposeModel, address: string): Promise<string> {
+async function requestPublishedPorts(
+  site: Site,
+  model: ComposeModel,
+  address: string,
+): Promise<string> {
   const requests = Object.entries(model.services).flatMap(([key, service]) =>
     tcpPortsOf(service)
       .filter(({ published = '' }) => /^\d+$/.test(published))
       .map(
         ({ published }) =>
-          `printf 'probe\\t${key}\\tpublished ${published}\\t%s\\n' "$(curl -fs -m 3 http://${address}:${published}/cgi-bin/client || echo no response)" &`,
+          `printf 'probe\\t${key}\\tpublished ${published}\\t%s\\n' "$(curl -fs -m 10 http://${address}:${published}/cgi-bin/client || echo no response)" &`,
       ),
   );
   return (await site.onLaptop(`${requests.join('\n')}\nwait`)).output;
 }
 
-async function runUnder(site: Site, engine: Engine, { model, name, flags }: Prepared): Promise<EngineRun> {
+async function runUnder(
+  site: Site,
+  engine: Engine,
+  { model, name, flags }: Prepared,
+): Promise<EngineRun> {
   const machine = site.machine(engine);
   const machineAddress = site.addresses.get(engine)!.public[0]!;
   const compose = (words: string): Promise<CommandResult> =>
-    machine.tryRun(`cd ${directoryOf(name)}; timeout ${UP_TIMEOUT_S} ${PROGRAMS[engine]} ${flags} ${words}`);
+    machine.tryRun(
+      `cd ${directoryOf(name)}; timeout ${UP_TIMEOUT_S} ${PROGRAMS[engine]} ${flags} ${words}`,
+    );
   try {
     const up = await compose('up -d');
     if (up.code !== 0) return { up, log: '', machineAddress };
     const omitted = omittedServices(up.output);
     const expected = Object.entries(model.services)
-      .filter(([key, { deploy, scale }]) => !omitted.includes(key) && (deploy?.replicas ?? scale) !== 0)
+      .filter(
+        ([key, { deploy, scale }]) => !omitted.includes(key) && (deploy?.replicas ?? scale) !== 0,
+      )
       .map(([key]) => key);
     await machine.tryRun(announceAllUp(model.name));
     const deadlineMs = performance.now() + DUMP_TIMEOUT_MS;
@@ -149,7 +174,11 @@ async function runUnder(site: Site, engine: Engine, { model, name, flags }: Prep
       await delay(DUMP_INTERVAL_MS);
       log = (await compose('logs')).output;
     } while (!isComplete(log) && performance.now() < deadlineMs);
-    return { up, log: log + (await requestPublishedPorts(site, model, machineAddress)), machineAddress };
+    return {
+      up,
+      log: log + (await requestPublishedPorts(site, model, machineAddress)),
+      machineAddress,
+    };
   } finally {
     await compose('down -v');
   }
@@ -165,7 +194,9 @@ function exclusiveResourcesOf({ model, flags }: Prepared): readonly string[] {
     `project ${model.name}`,
     ...(usesIngress ? ['port 80', 'port 443'] : []),
     ...services.flatMap(({ ports = [] }) => ports.map(({ published }) => `port ${published}`)),
-    ...services.flatMap(({ container_name: name }) => (name === undefined ? [] : `container ${name}`)),
+    ...services.flatMap(({ container_name: name }) =>
+      name === undefined ? [] : `container ${name}`,
+    ),
     ...[...Object.values(model.networks ?? {}), ...Object.values(model.volumes ?? {})].map(
       ({ name }) => `resource ${name}`,
     ),
@@ -177,6 +208,10 @@ export async function startProbeRunner(
   site: Site,
   concurrency: number,
 ): Promise<(project: ProbedProject) => Promise<ProjectRun>> {
+  const dns = `exec ${process.execPath} ${join(import.meta.dirname, 'upstream-dns.js')}`;
+  await site.startService(
+    serve(site.laptopNetwork, dns, 'listening', join(site.laptopHome, 'dns.log')),
+  );
   await installSkein(site);
   const publish = await startProbeRegistry(site);
   const running = new Map<Promise<unknown>, readonly string[]>();
@@ -187,9 +222,13 @@ export async function startProbeRunner(
     const prepared = await preparation;
     const resources = exclusiveResourcesOf(prepared);
     const mustWait = (): boolean =>
-      running.size >= concurrency || [...running.values()].flat().some((one) => resources.includes(one));
+      running.size >= concurrency ||
+      [...running.values()].flat().some((one) => resources.includes(one));
     while (mustWait()) await Promise.race(running.keys());
-    const runs = Promise.all([runUnder(site, 'docker', prepared), runUnder(site, 'skein', prepared)]);
+    const runs = Promise.all([
+      runUnder(site, 'docker', prepared),
+      runUnder(site, 'skein', prepared),
+    ]);
     const ended: Promise<unknown> = runs.catch(() => undefined).then(() => running.delete(ended));
     running.set(ended, resources);
     const [docker, skein] = await runs;

@@ -33,10 +33,13 @@ export function createStandInFiles(root: string, directory: string, model: Compo
       path: source!,
       isFile: looksLikeFile(source!) && looksLikeFile(target),
     }));
-  const files = [...Object.values(model.secrets ?? {}), ...Object.values(model.configs ?? {})].flatMap(
-    ({ file }) => (file === undefined ? [] : { path: file, isFile: true }),
-  );
-  for (const { path, isFile } of [...mounted, ...files].toSorted((a, b) => a.path.length - b.path.length)) {
+  const files = [
+    ...Object.values(model.secrets ?? {}),
+    ...Object.values(model.configs ?? {}),
+  ].flatMap(({ file }) => (file === undefined ? [] : { path: file, isFile: true }));
+  for (const { path, isFile } of [...mounted, ...files].toSorted(
+    (a, b) => a.path.length - b.path.length,
+  )) {
     const confined = confinedPath(path, directory);
     if (!confined.startsWith(`${directory}/`) || existsSync(join(root, confined))) continue;
     if (isFile) createFile(join(root, confined));
