@@ -112,6 +112,13 @@ export const DIFFERENCES: readonly ListedDifference[] = [
   { key: /^mount /, docker: 'disk rw', skein: 'disk ro', ...READ_ONLY_FILE },
   { key: /^writable /, docker: 'yes', skein: 'no', ...READ_ONLY_FILE },
   {
+    key: /^limit (open files|processes|locked memory)$/,
+    docker: '8192 8192',
+    skein: /^(\d+|unlimited) (\d+|unlimited)$/,
+    listed: '`ulimits`',
+    warning: /ulimits has no effect/,
+  },
+  {
     key: 'cgroup pids.max',
     docker: /^\d+$/,
     skein: 'max',

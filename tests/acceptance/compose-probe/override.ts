@@ -7,6 +7,7 @@ import { LAPTOP } from '../site.ts';
 /** Each service has a port of its own, because services may share a network namespace. */
 const FIRST_PROBE_PORT = 17_000;
 const PORTS_LIMIT = 20;
+const LOWERED_ULIMIT = 8_192;
 const HARMLESS_PATHS = ['/etc/localtime', '/etc/timezone'];
 const KERNEL_PATH = /^\/(proc|sys|dev)(\/|$)/;
 
@@ -109,6 +110,22 @@ function confinedMounts(
     );
 }
 
+/** The ports to which a proxy or the ingress sends requests, and which `ports` need not list. */
+function routedPortsOf(service: ComposeService): readonly number[] {
+  const settings = JSON.stringify([service.labels, service.environment, service['x-skein']]);
+  const pattern = /(?:server\.port":"|"VIRTUAL_PORT":"|upstreams |"port":)(\d+)/g;
+  return [...settings.matchAll(pattern)].map(([, port]) => Number(port));
+}
+
+/** Test kernels may withhold CAP_SYS_RESOURCE, without which Docker cannot raise a limit. */
+const loweredLimits = (ulimits: object): object =>
+  Object.fromEntries(
+    Object.entries(ulimits).map(([name, value]: [string, unknown]) => [
+      name,
+      ['nofile', 'nproc', 'memlock'].includes(name) ? LOWERED_ULIMIT : value,
+    ]),
+  );
+
 const replaced = (key: string, value: unknown): string =>
   `${key}: !override ${JSON.stringify(value)}`;
 const dropped = (key: string): string => `${key}: !reset null`;
@@ -123,6 +140,7 @@ function serviceLines(
   const ports = [
     portOf(key),
     ...tcpPortsOf(service).map(({ target }) => target),
+    ...routedPortsOf(service),
     ...(service.expose ?? []).map(Number).filter(Number.isInteger),
   ];
   const dependencies = Object.keys(service.depends_on ?? {}).filter((one) => !tasks.includes(one));
@@ -155,6 +173,7 @@ function serviceLines(
     ...['pid', 'ipc', 'cgroup'].filter((name) => service[name] === 'host').map(dropped),
     ...(['local', 'json-file'].includes(driver) ? [] : [dropped('logging')]),
     ...(service.dns === undefined ? [] : [replaced('dns', [LAPTOP])]),
+    ...(service['ulimits'] ? [replaced('ulimits', loweredLimits(service['ulimits']))] : []),
     ...(isChecked ? [replaced('healthcheck', healthcheck)] : []),
     ...(mounts === undefined ? [] : [replaced('volumes', mounts)]),
   ];
