@@ -112,8 +112,8 @@ function confinedMounts(
 
 /** The ports to which a proxy or the ingress sends requests, and which `ports` need not list. */
 function routedPortsOf(service: ComposeService): readonly number[] {
-  const settings = JSON.stringify([service.labels, service.environment, service['x-skein']]);
-  const pattern = /(?:server\.port":"|"VIRTUAL_PORT":"|upstreams |"port":)(\d+)/g;
+  const settings = JSON.stringify([service.labels, service.environment]);
+  const pattern = /(?:server\.port":"|"VIRTUAL_PORT":"|upstreams )(\d+)/g;
   return [...settings.matchAll(pattern)].map(([, port]) => Number(port));
 }
 

@@ -52,6 +52,8 @@ interface Prepared {
   readonly model: ComposeModel;
   readonly name: string;
   readonly flags: string;
+  /** The model lacks the `x-skein` keys of services, which may give them hosts. */
+  readonly hasExtension: boolean;
 }
 
 const directoryOf = (name: string): string => `/root/projects/${name}`;
@@ -126,6 +128,7 @@ async function prepare(
     model,
     name,
     flags: `${flags} -f probe.yaml${edit === '' ? '' : ' -f probe-edit.yaml'}`,
+    hasExtension: [edit, ...Object.values(files)].some((text) => text.includes('x-skein')),
   };
 }
 
@@ -185,11 +188,9 @@ async function runUnder(
 }
 
 /** What only one project can have at a time. A project with hosts needs the ingress's ports. */
-function exclusiveResourcesOf({ model, flags }: Prepared): readonly string[] {
+function exclusiveResourcesOf({ model, hasExtension }: Prepared): readonly string[] {
   const services = Object.values(model.services);
-  const usesIngress =
-    flags.includes('probe-edit.yaml') ||
-    services.some((service) => service['x-skein'] !== undefined || service.network_mode === 'host');
+  const usesIngress = hasExtension || services.some((service) => service.network_mode === 'host');
   return [
     `project ${model.name}`,
     ...(usesIngress ? ['port 80', 'port 443'] : []),
