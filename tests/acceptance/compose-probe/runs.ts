@@ -154,7 +154,7 @@ async function runUnder(
   { model, name, flags }: Prepared,
 ): Promise<EngineRun> {
   const machine = site.machine(engine);
-  const machineAddress = site.addresses.get(engine)!.public[0]!;
+  const machineAddress = site.addresses.get(engine)!.public[0];
   const compose = (words: string): Promise<CommandResult> =>
     machine.tryRun(
       `cd ${directoryOf(name)}; timeout ${UP_TIMEOUT_S} ${PROGRAMS[engine]} ${flags} ${words}`,
