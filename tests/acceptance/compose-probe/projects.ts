@@ -55,7 +55,7 @@ function readSettings(folder: string): Settings {
   return {
     flags: read('probe-flags').trim(),
     tasks: read('probe-tasks').match(/\S+/g) ?? [],
-    edit: read('probe-edit.yaml'),
+    edit: read('probe-edit'),
   };
 }
 

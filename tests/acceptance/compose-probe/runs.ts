@@ -15,7 +15,7 @@ export const ENGINES = ['docker', 'skein'] as const;
 export type Engine = (typeof ENGINES)[number];
 
 const PROGRAMS: Readonly<Record<Engine, string>> = {
-  docker: '/root/docker-compose',
+  docker: '~/docker-compose',
   skein: 'skein compose',
 };
 const UP_TIMEOUT_S = 240;
@@ -56,7 +56,7 @@ interface Prepared {
   readonly hasExtension: boolean;
 }
 
-const directoryOf = (name: string): string => `/root/projects/${name}`;
+const directoryOf = (name: string): string => `/srv/projects/${name}`;
 
 export const omittedServices = (output: string): readonly string[] =>
   [...output.matchAll(/^omit +(\S+):/gm)].map(([, key]) => key!);
@@ -112,7 +112,7 @@ async function prepare(
   const flags = explicitFlags(join(docker.root, directory), project.flags ?? '');
   const model = JSON.parse(
     await docker.run(
-      `cd ${directory}; ${PROGRAMS.docker} ${flags} config --format json 2> /root/errors || { cat /root/errors; exit 1; }`,
+      `cd ${directory}; ${PROGRAMS.docker} ${flags} config --format json 2> ~/errors || { cat ~/errors; exit 1; }`,
     ),
   ) as ComposeModel;
   const images = new Map<string, string>();
