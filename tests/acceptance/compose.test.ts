@@ -75,6 +75,8 @@ describe('the tutorial of a Compose project', function () {
     );
     await run('skein compose rollback');
     assert.match(await run('skein compose exec -T web cat app.py'), /Welcome to the shop/);
+    await run('skein compose build; skein compose cp db:/var/lib/postgresql/data/PG_VERSION .');
+    assert.equal(await run('cat PG_VERSION'), '15\n');
     await run('skein compose stop db; skein volumes export db-data db.tar.gz -n shop');
     await inVolume('rm PG_VERSION');
     await run('skein volumes import db-data db.tar.gz -n shop --replace');
