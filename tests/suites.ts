@@ -206,6 +206,7 @@ export const PARTS: readonly Part[] = [
       [
         'actors/node/routing/ip-service-range',
         'actors/node/routing/networks/lan-address-announcer',
+        'actors/node/routing/dns/embedded-dns',
         'actors/node/routing/nftables/closed-firewall',
         'actors/node/routing/nftables/nft-process',
         'actors/node/routing/nftables/two-peers',

@@ -4,6 +4,8 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { UPLOAD_LIMIT, type LocalContent, type LocalFile } from '../translate/context.ts';
 
+const OTHERS_READ = 0o004;
+
 const isMissing = (error: unknown): boolean =>
   ['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '');
 
@@ -37,7 +39,13 @@ function readTree(root: string): LocalContent {
       return { type: 'too-large' };
     if (stats.isFile()) {
       const isExecutable = (stats.mode & 0o100) !== 0;
-      files.push({ path: path || basename(root), bytes: readFileSync(full), isExecutable });
+      const access = (stats.mode & OTHERS_READ) === 0 ? ({ isPrivate: true } as const) : {};
+      files.push({
+        path: path || basename(root),
+        bytes: readFileSync(full),
+        isExecutable,
+        ...access,
+      });
     }
   }
   return { type, files, ...(emptyFolders.length > 0 && { emptyFolders }) };

@@ -70,8 +70,15 @@ function configMount(bind: Bind): Mounted | undefined {
   if (mount.read_only !== true && type === undefined && !TIME_ZONE_FILES.has(source)) {
     const forData =
       content.type === 'file' ? 'mount its folder' : `set ${mountSetting(mount.target, 'data')}`;
-    context.warn(at, `mounts a read-only copy of ${shown}. Add \`:ro\`; for data, ${forData}`);
+    const named = shown === '.' ? "the project's folder" : shown;
+    context.warn(at, `mounts a read-only copy of ${named}. Add \`:ro\`; for data, ${forData}`);
   }
+  const hidden = content.files.find(({ isPrivate }) => isPrivate);
+  if (hidden !== undefined)
+    context.warn(
+      at,
+      `has the private file ${hidden.path}, whose copy belongs to root and is readable by every user of the container. If a program refuses that, mount the file under \`secrets\`, with \`mode: 0400\``,
+    );
   if (content.files.length === 0) return empty;
   return { ...uploadedMount(context, content, mount.target), bind: { path: shown } };
 }

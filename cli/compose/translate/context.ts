@@ -25,6 +25,8 @@ export interface LocalFile {
   readonly path: string;
   readonly bytes: Uint8Array;
   readonly isExecutable: boolean;
+  /** Other users may not read it. */
+  readonly isPrivate?: true;
 }
 
 export type LocalContent =

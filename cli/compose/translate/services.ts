@@ -1,6 +1,7 @@
 // Translates how a Compose service is reached: its names inside the project, and its published ports.
 
 import type { ServicePort } from 'kubernetes-types/core/v1.d.ts';
+import { isValidAlias } from '../../../actors/index.ts';
 import type { ComposePort, ComposeService } from '../project.ts';
 import type { KubeObject, ServiceContext } from './context.ts';
 import { EXTENSION } from './extension.ts';
@@ -16,6 +17,7 @@ import {
 
 /** SMTP and DNS, whose servers commonly relay for private addresses. */
 const TRUSTS_ADDRESSES = new Set([25, 53]);
+const DNS_LABEL_LIMIT = 63;
 
 const fullHostName = ({ hostname, domainname }: ComposeService): readonly string[] =>
   hostname && domainname ? [`${hostname}.${domainname}`] : [];
@@ -42,6 +44,22 @@ export function aliasesOf({
     ...linked,
   ];
   return [...new Set(all.map((alias) => alias.toLowerCase()))].filter((alias) => alias !== name);
+}
+
+/** The name of Docker's first container, which some projects use. */
+export function containerNames({ project, key }: ServiceContext): readonly string[] {
+  const name = `${project.model.name}-${key}-1`.toLowerCase();
+  return name.length <= DNS_LABEL_LIMIT ? [name] : [];
+}
+
+/** Docker also resolves SERVICE.NETWORK. */
+function namesInNetworks({ project, key, service }: ServiceContext): readonly string[] {
+  return Object.keys(service.networks ?? {})
+    .flatMap((network) => project.model.networks?.[network]?.name ?? [])
+    .flatMap((network) =>
+      [key, service.container_name ?? key].map((name) => `${name}.${network}`.toLowerCase()),
+    )
+    .filter(isValidAlias);
 }
 
 /** As under Docker, health does not decide whether a service is reachable, as long as no replica is healthy. */
@@ -76,11 +94,10 @@ export function internalServices(
   const ports = declaredPorts(context).map((one) => ({ ...one, targetPort: one.name }));
   const selector = podSelector(context);
   const own = serviceObject(context, name, compact({ clusterIP: 'None', selector, ports }));
-  // The name of Docker's first container, which some projects use.
-  const container = `${context.project.model.name}-${context.key}-1`.toLowerCase();
   const further = [
     ...aliases.filter((alias) => !isServiceName(alias)),
-    ...(container.length < 64 ? [container] : []),
+    ...containerNames(context),
+    ...new Set(namesInNetworks(context)),
   ];
   const annotations = compact<Record<string, string>>({
     ...UNREADY_FALLBACK,

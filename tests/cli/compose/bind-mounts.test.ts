@@ -330,3 +330,29 @@ describe('a volume with driver_opts', () => {
     );
   });
 });
+
+describe('an upload with a private file', () => {
+  it('warns that every user can read its copy, and names a remedy that keeps the mode', () => {
+    const key = {
+      path: 'id_rsa',
+      bytes: Buffer.from('a'),
+      isExecutable: false,
+      isPrivate: true,
+    } as const;
+    const contents = {
+      keys: { type: 'directory', files: [key] },
+      id_rsa: { type: 'file', files: [key] },
+    } as const;
+    assert.match(
+      appOf({ web: ['./keys:/keys:ro'] }, undefined, contents).warnings.join(),
+      /:\d+: services\.web\.volumes\[0\] has the private file id_rsa.*`mode: 0400`/,
+    );
+    const app = translate(
+      'services: { web: { image: a, secrets: [{ source: key, mode: 0400 }] } }\nsecrets: { key: { file: id_rsa } }',
+      contents,
+    );
+    assert.deepEqual(app.warnings, []);
+    const { volumes } = templateOf(app.services[0]!.workload).spec!;
+    assert.equal(volumes![0]!.secret!.items![0]!.mode, 0o400);
+  });
+});

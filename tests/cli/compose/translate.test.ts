@@ -133,7 +133,10 @@ describe('the translation of a Compose project', () => {
     const app = translate('services:\n  my_db: { image: a, container_name: store }');
     const [own, alias] = only(app).prerequisites;
     assert.equal(own!.metadata.name, 'my-db');
-    assert.equal(own!.metadata.annotations!['skein.dev/dns-aliases'], 'my_db,shop-my_db-1');
+    assert.equal(
+      own!.metadata.annotations!['skein.dev/dns-aliases'],
+      'my_db,shop-my_db-1,my_db.shop_default,store.shop_default',
+    );
     assert.deepEqual(
       [alias!.metadata.name, alias!.spec!['externalName']],
       ['store', 'my-db.shop.svc.cluster.local'],

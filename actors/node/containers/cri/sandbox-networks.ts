@@ -14,7 +14,7 @@ const COUNTERS = /^\s*eth0:\s*(\d+)(?:\s+\d+){7}\s+(\d+)/m;
 const REDIRECT_TIMEOUT_MS = 10_000;
 
 /** `route_localnet` lets the redirected packets leave, and would also let others reach the loopback addresses. */
-const redirectRules = (server: string): string => `table ip skein-dns
+export const redirectRules = (server: string): string => `table ip skein-dns
 delete table ip skein-dns
 table ip skein-dns {
   chain redirect-queries {
@@ -31,7 +31,7 @@ table ip skein-dns {
   }
 }
 `;
-const REDIRECT = 'nft -f - && echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet';
+export const REDIRECT = 'nft -f - && echo 1 >/proc/sys/net/ipv4/conf/all/route_localnet';
 
 export interface SandboxNetworks {
   /** A pod whose process this peer cannot see has no counters. */

@@ -2,6 +2,7 @@
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { isComposePod } from '../../../kinds/pod/compose-pod.ts';
 import { podLevelResources, podRequests } from '../../../kinds/pod/pod-requests.ts';
 import { qosClassOf } from '../../../kinds/pod/pod-status.ts';
 import { quantityMillis, quantityUnits } from '../../../values/quantity.ts';
@@ -33,9 +34,10 @@ export function resourcesOf(
 ): ContainerResources {
   const limits = { ...podLevelResources(pod.spec)?.limits, ...container.resources?.limits };
   const { requests } = container.resources ?? {};
-
+  const cpuShares = sharesOf(quantityMillis(requests?.['cpu'] ?? limits['cpu']));
   return {
-    cpuShares: sharesOf(quantityMillis(requests?.['cpu'] ?? limits['cpu'])),
+    // Older JVMs derive the number of processors from any weight but the default. The pod's own weight still applies.
+    ...(!isComposePod(pod) && { cpuShares }),
     ...cgroupLimitsOf(limits),
     oomScoreAdjust: oomScoreAdjustOf(pod, container, node),
   };

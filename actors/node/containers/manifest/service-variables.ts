@@ -3,16 +3,19 @@
 import { API_SERVICE } from '../../../objects/routing/cluster-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { isComposePod } from '../../../kinds/pod/compose-pod.ts';
 
 /**
- * The variables for the Services in the pod's namespace, unless enableServiceLinks is false, and always for the
- * `kubernetes` Service.
+ * The variables for the Services in the pod's namespace, unless enableServiceLinks is false, and for the
+ * `kubernetes` Service. A Compose service does not get those, because programs take them as a sign to use the API.
  */
 export function serviceVariables(
   pod: Stored<'Pod'>,
   objects: Pick<ObjectView, 'get' | 'list'>,
 ): Readonly<Record<string, string>> {
-  const api = objects.get('Service', API_SERVICE.namespace, API_SERVICE.name);
+  const api = isComposePod(pod)
+    ? undefined
+    : objects.get('Service', API_SERVICE.namespace, API_SERVICE.name);
   const linked =
     pod.spec?.enableServiceLinks === false ? [] : objects.list('Service', pod.metadata.namespace);
   const variables: Record<string, string> = {};

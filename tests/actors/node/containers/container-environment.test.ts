@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import { containerCommand } from '../../../../actors/node/containers/manifest/container-environment.ts';
+import { serviceVariables } from '../../../../actors/node/containers/manifest/service-variables.ts';
 import { valueOf } from './driver-compliance.ts';
 import { createStoredObjects, type StoredObjects } from './stored-objects.ts';
 import { asStored } from '../../../stored-objects.ts';
@@ -42,6 +43,23 @@ describe('containers/container-environment', () => {
     assert.ok(!refused.ok);
     return refused.error.message;
   };
+
+  it('does not describe the Service of the API to a Compose service', async () => {
+    await objects.put('Service', {
+      metadata: { name: 'kubernetes' },
+      spec: { clusterIP: '10.96.0.1', ports: [{ port: 443 }] },
+    });
+    const hostFor = (labels: Record<string, string>): string | undefined =>
+      serviceVariables(
+        asStored({
+          metadata: { name: 'web', namespace: 'default', labels },
+          spec: { containers: [], enableServiceLinks: false },
+        }),
+        objects.view,
+      )['KUBERNETES_SERVICE_HOST'];
+    assert.equal(hostFor({}), '10.96.0.1');
+    assert.equal(hostFor({ 'skein.dev/compose-project': 'shop' }), undefined);
+  });
 
   it('gives the API address to pods that have a token for it', () => {
     const mountPath = '/var/run/secrets/kubernetes.io/serviceaccount';

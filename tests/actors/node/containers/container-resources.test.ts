@@ -42,6 +42,15 @@ describe('resources of a container', () => {
     });
   });
 
+  it("leaves the kernel's default weight to the container of a Compose service", () => {
+    const container = asking('main', { cpu: '250m' });
+    const plain = podWith([container]);
+    const labels = { 'skein.dev/compose-project': 'shop' };
+    const pod = { ...plain, metadata: { ...plain.metadata, labels } };
+    assert.equal(resourcesOf(pod, container, node).cpuShares, undefined);
+    assert.equal(podSharesOf(pod), 256);
+  });
+
   it('turns requests into shares and limits into quota and memory', () => {
     const container = asking(
       'main',
