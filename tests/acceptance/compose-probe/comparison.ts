@@ -97,7 +97,7 @@ const matches = (pattern: string | RegExp, text: string): boolean =>
 
 /** The entry that explains a difference. An entry with a warning counts only if the deployment gave it for that service. */
 export function entryFor(
-  { model, skein }: ProjectRun,
+  { model, tasks, skein }: ProjectRun,
   difference: Difference,
 ): ListedDifference | undefined {
   const warnings = skein.up.output
@@ -106,12 +106,17 @@ export function entryFor(
       (line) =>
         /^Warning: \S+:\d+: /.test(line) && line.includes(`services.${difference.service}.`),
     );
+  const named = namesOf(model).get(difference.key.split(' ').at(-1)!) ?? '';
+  const target = {
+    isTask: tasks.includes(named),
+    isInHostNetwork: model.services[named]?.network_mode === 'host',
+  };
   return DIFFERENCES.find(
     (entry) =>
       matches(entry.key, difference.key) &&
       matches(entry.docker, difference.docker) &&
       matches(entry.skein, difference.skein) &&
-      (entry.appliesTo?.(model.services[difference.service]!, difference) ?? true) &&
+      (entry.appliesTo?.(model.services[difference.service]!, difference, target) ?? true) &&
       (entry.warning === undefined || warnings.some((line) => entry.warning!.test(line))),
   );
 }

@@ -1,5 +1,6 @@
 // What the probe sees otherwise under Skein than under Docker. docs/guides/compose-differences.md gives the reasons.
 
+import { posix } from 'node:path';
 import type { ComposeService } from '../../../cli/compose/project.ts';
 
 /** The value of a key that a dump lacks. */
@@ -12,13 +13,19 @@ export interface Difference {
   readonly skein: string;
 }
 
+/** What is known of the service that a `dns` or `request` key names. */
+export interface Target {
+  readonly isTask: boolean;
+  readonly isInHostNetwork: boolean;
+}
+
 /** A string must equal the whole text. */
 export interface ListedDifference {
   readonly key: string | RegExp;
   readonly docker: string | RegExp;
   readonly skein: string | RegExp;
   /** The default is all services. */
-  readonly appliesTo?: (service: ComposeService, difference: Difference) => boolean;
+  readonly appliesTo?: (service: ComposeService, difference: Difference, target: Target) => boolean;
   /** The words with which the guide lists it. */
   readonly listed: string;
   /** If it can do harm: what the deployment says about the service, after `Warning: FILE:LINE:`. */
@@ -31,19 +38,41 @@ const RESOLVER = "`/etc/resolv.conf` names the cluster's DNS server";
 const TERMINATION_LOG = '`/dev/termination-log` exists';
 const INIT = "With `init: true`, PID 1 is the pod's sandbox";
 
+const UPLOAD = 'In a copy of a mounted folder or file';
+const TMPFS = 'A `tmpfs` allows programs';
+const NEW_VOLUME = 'Every user can write to a new volume';
+const STOPPED_NAME = 'The name of a finished task may resolve';
+const HOST_NETWORK = "A service in the host's network resolves";
+
 const isOwnName = (definition: ComposeService, { service, key }: Difference): boolean =>
   [
     service,
     definition.container_name,
     definition.hostname,
     ...Object.values(definition.networks ?? {}).flatMap((network) => network?.aliases ?? []),
-  ].includes(key.split(' ')[1]);
+  ].includes(key.split(' ')[1]) || key.endsWith(`-${service}-1`);
 
 const mountsWritableBind = ({ volumes = [] }: ComposeService, { key }: Difference): boolean =>
   volumes.some(
     ({ type, target, read_only }) =>
       type === 'bind' && read_only !== true && key.endsWith(` ${target}`),
   );
+
+const pathOf = ({ key }: Difference): string => key.slice(key.indexOf(' ') + 1);
+
+const isInBind = ({ volumes = [] }: ComposeService, difference: Difference): boolean =>
+  volumes.some(
+    ({ type, target }) =>
+      type === 'bind' && `${pathOf(difference)}/`.startsWith(posix.join(target, '/')),
+  );
+
+const isVolumeRoot = ({ volumes = [] }: ComposeService, difference: Difference): boolean =>
+  volumes.some(({ target }) => posix.join(target, '/') === `${pathOf(difference)}/`);
+
+const hasMemoryLimit = ({ mem_limit, deploy }: ComposeService): boolean =>
+  (mem_limit ?? deploy?.resources?.limits?.memory) !== undefined;
+
+const isInHostNetwork = ({ network_mode }: ComposeService): boolean => network_mode === 'host';
 
 const hasInit = ({ init }: ComposeService): boolean => init === true;
 
@@ -74,6 +103,89 @@ export const DIFFERENCES: readonly ListedDifference[] = [
     docker: ABSENT,
     skein: /^[\w-]+\.svc\.cluster\.local svc\.cluster\.local cluster\.local$/,
     listed: RESOLVER,
+  },
+  { key: 'resolv.conf options', docker: 'ndots:0', skein: 'ndots:5', listed: RESOLVER },
+  {
+    key: /^resolv\.conf (nameserver|options)$/,
+    docker: /^(LAPTOP|\(absent\))$/,
+    skein: /^(OTHER_ADDRESS|ndots:5)$/,
+    appliesTo: isInHostNetwork,
+    listed: HOST_NETWORK,
+  },
+  {
+    key: /^(dns|request) /,
+    docker: /^no (address|connection)$/,
+    skein: /^(address|served by .*)$/,
+    appliesTo: (service, _, target) => isInHostNetwork(service) || target.isInHostNetwork,
+    listed: HOST_NETWORK,
+  },
+  {
+    key: /^(dns|request) /,
+    docker: 'no address',
+    skein: /^(address|no connection)$/,
+    appliesTo: (_service, _, { isTask }) => isTask,
+    listed: STOPPED_NAME,
+  },
+  {
+    key: 'sysctl net.ipv4.conf.all.route_localnet',
+    docker: '0',
+    skein: '1',
+    listed: '`route_localnet` is on',
+  },
+  {
+    key: 'process oom_score_adj',
+    docker: '0',
+    skein: /^(1000|\d{1,3})$/,
+    listed: '`oom_score_adj` is up to 1000',
+  },
+  {
+    key: /^(mount|writable) \/etc\/hosts$/,
+    docker: /^(disk ro|no)$/,
+    skein: /^(disk rw|yes)$/,
+    appliesTo: ({ read_only }) => read_only === true,
+    listed: '`/etc/hosts` is writable',
+  },
+  {
+    key: /^mount /,
+    docker: 'tmpfs rw,nosuid,nodev,noexec',
+    skein: 'tmpfs rw,nosuid,nodev',
+    listed: TMPFS,
+  },
+  {
+    key: /^file /,
+    docker: /^directory \d+:\d+ \d+$/,
+    skein: 'directory 0:0 1777',
+    listed: TMPFS,
+    warning: /tmpfs.* (has options without effect|is not supported)/,
+  },
+  { key: /^size /, docker: /^\d+$/, skein: /^\d+$/, appliesTo: hasMemoryLimit, listed: TMPFS },
+  {
+    key: /^file /,
+    docker: 'directory 0:0 755',
+    skein: 'directory 0:0 777',
+    appliesTo: isVolumeRoot,
+    listed: NEW_VOLUME,
+  },
+  { key: /^writable /, docker: 'no', skein: 'yes', appliesTo: isVolumeRoot, listed: NEW_VOLUME },
+  // The stand-in folders have these entries.
+  ...(
+    [
+      [/^file .*\/link\.conf$/, 'symbolic link 0:0 777', 'regular file 0:0 644'],
+      [/^content .*\/link\.conf$/, ABSENT, /^[\da-f]{8}$/],
+      [/^file .*\/empty$/, 'directory 0:0 755', 'directory 0:0 777'],
+      [/^mount .*\/empty$/, ABSENT, 'disk ro'],
+      // A folder with a key or a `.env` file is in memory.
+      [/^mount /, 'disk ro', 'tmpfs ro'],
+      [/^size /, ABSENT, /^\d+$/],
+    ] as const
+  ).map(([key, docker, skein]) => ({ key, docker, skein, appliesTo: isInBind, listed: UPLOAD })),
+  {
+    key: /^file /,
+    docker: /^regular file \d+:\d+ 6[04]0$/,
+    skein: 'regular file 0:0 644',
+    appliesTo: isInBind,
+    listed: UPLOAD,
+    warning: /has the private file /,
   },
   {
     key: 'network interfaces',
@@ -109,7 +221,7 @@ export const DIFFERENCES: readonly ListedDifference[] = [
     appliesTo: hasInit,
     listed: INIT,
   },
-  { key: /^mount /, docker: 'disk rw', skein: 'disk ro', ...READ_ONLY_FILE },
+  { key: /^mount /, docker: 'disk rw', skein: /^(disk|tmpfs) ro$/, ...READ_ONLY_FILE },
   { key: /^writable /, docker: 'yes', skein: 'no', ...READ_ONLY_FILE },
   {
     key: /^limit (open files|processes|locked memory)$/,

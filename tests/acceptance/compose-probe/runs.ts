@@ -46,10 +46,12 @@ export interface EngineRun {
 
 export interface ProjectRun extends Readonly<Record<Engine, EngineRun>> {
   readonly model: ComposeModel;
+  readonly tasks: readonly string[];
 }
 
 interface Prepared {
   readonly model: ComposeModel;
+  readonly tasks: readonly string[];
   readonly name: string;
   readonly flags: string;
   /** The model lacks the `x-skein` keys of services, which may give them hosts. */
@@ -106,7 +108,8 @@ async function prepare(
   for (const engine of ENGINES)
     cpSync(folder, join(site.machine(engine).root, directory), { recursive: true, filter });
   for (const [path, text] of Object.entries(files)) write(path, text);
-  for (const engine of ENGINES) await site.machine(engine).run(`cd ${directory}\n${setUp}`);
+  for (const engine of ENGINES)
+    await site.machine(engine).run(`cd ${directory}; chmod -R u+w .\n${setUp}`);
 
   const docker = site.machine('docker');
   const flags = explicitFlags(join(docker.root, directory), project.flags ?? '');
@@ -126,6 +129,7 @@ async function prepare(
     await docker.tryRun(`docker network create ${network.name}`);
   return {
     model,
+    tasks,
     name,
     flags: `${flags} -f probe.yaml${edit === '' ? '' : ' -f probe-edit.yaml'}`,
     hasExtension: [edit, ...Object.values(files)].some((text) => text.includes('x-skein')),
@@ -233,6 +237,6 @@ export async function startProbeRunner(
     const ended: Promise<unknown> = runs.catch(() => undefined).then(() => running.delete(ended));
     running.set(ended, resources);
     const [docker, skein] = await runs;
-    return { model: prepared.model, docker, skein };
+    return { model: prepared.model, tasks: prepared.tasks, docker, skein };
   };
 }
