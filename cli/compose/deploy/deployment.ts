@@ -7,6 +7,7 @@ import { asFailure, isForbidden, alreadyExists } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { Application } from '../translate/context.ts';
 import { checkHosts, checkRestrictions } from './checks.ts';
+import { checkExternals } from './external-check.ts';
 import type { KnownImages } from './known-images.ts';
 import { claimText, isChanged, planDeployment, planText, type Plan } from './plan.ts';
 import { checkPorts } from './port-check.ts';
@@ -44,7 +45,7 @@ export interface ShownPlan {
   readonly text: string;
 }
 
-/** Plans the deployment, prints the plan, and throws if a host or a port is taken. */
+/** Plans the deployment, prints the plan, and throws if a host or a port is taken, or something external is missing. */
 export async function showPlan(
   objects: ProjectObjects,
   app: Application,
@@ -65,6 +66,7 @@ export async function showPlan(
   checkRestrictions(plan, app, terminal);
   await checkHosts(objects, app);
   await checkPorts(objects, app, plan);
+  await checkExternals(objects, app, plan);
   return { plan, reruns, text };
 }
 

@@ -17,7 +17,6 @@ import {
 
 /** SMTP and DNS, whose servers commonly relay for private addresses. */
 const TRUSTS_ADDRESSES = new Set([25, 53]);
-const DNS_LABEL_LIMIT = 63;
 
 const fullHostName = ({ hostname, domainname }: ComposeService): readonly string[] =>
   hostname && domainname ? [`${hostname}.${domainname}`] : [];
@@ -46,20 +45,17 @@ export function aliasesOf({
   return [...new Set(all.map((alias) => alias.toLowerCase()))].filter((alias) => alias !== name);
 }
 
-/** The name of Docker's first container, which some projects use. */
-export function containerNames({ project, key }: ServiceContext): readonly string[] {
-  const name = `${project.model.name}-${key}-1`.toLowerCase();
-  return name.length <= DNS_LABEL_LIMIT ? [name] : [];
-}
-
-/** Docker also resolves SERVICE.NETWORK. */
-function namesInNetworks({ project, key, service }: ServiceContext): readonly string[] {
-  return Object.keys(service.networks ?? {})
-    .flatMap((network) => project.model.networks?.[network]?.name ?? [])
-    .flatMap((network) =>
-      [key, service.container_name ?? key].map((name) => `${name}.${network}`.toLowerCase()),
-    )
-    .filter(isValidAlias);
+/** The names that Docker generates, and some projects use: that of the first container, and SERVICE.NETWORK. */
+export function generatedNames({
+  project: { model },
+  key,
+  service,
+}: ServiceContext): readonly string[] {
+  const inNetworks = Object.keys(service.networks ?? {})
+    .flatMap((network) => model.networks?.[network]?.name ?? [])
+    .flatMap((network) => [key, service.container_name ?? key].map((name) => `${name}.${network}`));
+  const names = [`${model.name}-${key}-1`, ...inNetworks].map((name) => name.toLowerCase());
+  return [...new Set(names)].filter(isValidAlias);
 }
 
 /** As under Docker, health does not decide whether a service is reachable, as long as no replica is healthy. */
@@ -94,11 +90,7 @@ export function internalServices(
   const ports = declaredPorts(context).map((one) => ({ ...one, targetPort: one.name }));
   const selector = podSelector(context);
   const own = serviceObject(context, name, compact({ clusterIP: 'None', selector, ports }));
-  const further = [
-    ...aliases.filter((alias) => !isServiceName(alias)),
-    ...containerNames(context),
-    ...new Set(namesInNetworks(context)),
-  ];
+  const further = [...aliases.filter((alias) => !isServiceName(alias)), ...generatedNames(context)];
   const annotations = compact<Record<string, string>>({
     ...UNREADY_FALLBACK,
     'skein.dev/virtual-ip': service.deploy?.endpoint_mode === 'dnsrr' ? undefined : 'true',

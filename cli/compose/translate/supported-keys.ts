@@ -19,7 +19,10 @@ const GPUS = each({
   ...honoured('driver count capabilities'),
   device_ids: ['error', 'the machine chooses the devices, so give a `count`'],
 });
-const ADDRESS: Rule = ['error', 'pods get their addresses from the cluster, so use service names'];
+const ADDRESS: Rule = [
+  'error',
+  "pods get their addresses from the cluster. Remove it, and use the service's name where that address occurs",
+];
 const OWNER: Rule = ['warn', 'the file belongs to root, so let `mode` make it readable'];
 const OTHER_USER: Rule = ['error', "hooks run as the container's user"];
 

@@ -16,7 +16,7 @@ import { templateOf } from './pod-template.ts';
 import { replacesProxy } from './proxy/docker-clients.ts';
 import { isProxyLabel } from './proxy/handover.ts';
 import { isOneShot, isServer } from './role.ts';
-import { aliasesOf, containerNames } from './services.ts';
+import { aliasesOf, generatedNames } from './services.ts';
 
 /** Earlier revisions keep their images and uploads, for `skein rollout undo`. */
 const HISTORY_LIMIT = 3;
@@ -62,7 +62,7 @@ function behaviourOf(context: ServiceContext): Record<string, string> {
     name,
     ...aliasesOf(context),
     ...(domain !== undefined && asInRelease === undefined ? [short] : []),
-    ...(asInRelease === undefined ? containerNames(context) : []),
+    ...(asInRelease === undefined ? generatedNames(context) : []),
   ];
   // A name with `dnsrr` is used to find the other replicas.
   const isOwnName = service.deploy?.endpoint_mode !== 'dnsrr' && service.network_mode !== 'host';

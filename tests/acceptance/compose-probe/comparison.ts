@@ -107,8 +107,11 @@ export function entryFor(
         /^Warning: \S+:\d+: /.test(line) && line.includes(`services.${difference.service}.`),
     );
   const named = namesOf(model).get(difference.key.split(' ').at(-1)!) ?? '';
+  const networksOf = (key: string): readonly string[] =>
+    Object.keys(model.services[key]?.networks ?? {});
   const target = {
     isTask: tasks.includes(named),
+    sharesNetwork: networksOf(named).some((one) => networksOf(difference.service).includes(one)),
     isInHostNetwork: model.services[named]?.network_mode === 'host',
   };
   return DIFFERENCES.find(

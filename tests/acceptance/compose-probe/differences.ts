@@ -2,6 +2,7 @@
 
 import { posix } from 'node:path';
 import type { ComposeService } from '../../../cli/compose/project.ts';
+import { objectName } from '../../../cli/compose/translate/names.ts';
 
 /** The value of a key that a dump lacks. */
 export const ABSENT = '(absent)';
@@ -16,6 +17,7 @@ export interface Difference {
 /** What is known of the service that a `dns` or `request` key names. */
 export interface Target {
   readonly isTask: boolean;
+  readonly sharesNetwork: boolean;
   readonly isInHostNetwork: boolean;
 }
 
@@ -47,10 +49,15 @@ const HOST_NETWORK = "A service in the host's network resolves";
 const isOwnName = (definition: ComposeService, { service, key }: Difference): boolean =>
   [
     service,
+    objectName(service),
     definition.container_name,
     definition.hostname,
     ...Object.values(definition.networks ?? {}).flatMap((network) => network?.aliases ?? []),
-  ].includes(key.split(' ')[1]) || key.endsWith(`-${service}-1`);
+  ].includes(key.split(' ')[1]) ||
+  key.endsWith(`-${service.toLowerCase()}-1`) ||
+  [service, definition.container_name].some((name) =>
+    key.startsWith(`hosts ${name?.toLowerCase()}.`),
+  );
 
 const mountsWritableBind = ({ volumes = [] }: ComposeService, { key }: Difference): boolean =>
   volumes.some(
@@ -127,6 +134,13 @@ export const DIFFERENCES: readonly ListedDifference[] = [
     listed: STOPPED_NAME,
   },
   {
+    key: /^(dns|request) /,
+    docker: 'no address',
+    skein: /^(address|no connection)$/,
+    appliesTo: (_service, _, { sharesNetwork }) => !sharesNetwork,
+    listed: "The names in the project's other networks resolve",
+  },
+  {
     key: 'sysctl net.ipv4.conf.all.route_localnet',
     docker: '0',
     skein: '1',
@@ -174,6 +188,8 @@ export const DIFFERENCES: readonly ListedDifference[] = [
       [/^content .*\/link\.conf$/, ABSENT, /^[\da-f]{8}$/],
       [/^file .*\/empty$/, 'directory 0:0 755', 'directory 0:0 777'],
       [/^mount .*\/empty$/, ABSENT, 'disk ro'],
+      [/^file /, /^regular (empty )?file \d+:\d+ 664$/, /^regular (empty )?file 0:0 644$/],
+      [/^file /, /^(regular file|directory) \d+:\d+ 775$/, /^(regular file|directory) 0:0 755$/],
       // A folder with a key or a `.env` file is in memory.
       [/^mount /, 'disk ro', 'tmpfs ro'],
       [/^size /, ABSENT, /^\d+$/],

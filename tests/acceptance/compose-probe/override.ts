@@ -197,12 +197,14 @@ export function overrideText(plan: ProbePlan): string {
       'services',
       Object.keys(model.services).map((key) => [key, serviceLines(plan, key)]),
     ),
-    // The options of a volume's driver name a path of the machine, or a file server.
+    // The options of a volume's driver name a path of the machine, or a file server. No set-up script creates a volume.
     section(
       'volumes',
       Object.entries(model.volumes ?? {}).map(([key, volume]) => [
         key,
-        volume.driver_opts === undefined ? [] : [dropped('driver_opts')],
+        (['driver_opts', 'external'] as const)
+          .filter((name) => volume[name] !== undefined)
+          .map(dropped),
       ]),
     ),
     ...(['secrets', 'configs'] as const).map((kind) =>

@@ -18,6 +18,20 @@ describe('the owner of a Compose project', () => {
     assert.deepEqual(JSON.parse((await compose('ps -o json')).out), []);
   });
 
+  it('is told of missing external volumes and secrets before a service is stopped', async () => {
+    define({ db: { image: 'db:1' } });
+    await compose('up');
+    write('compose.yaml', {
+      services: { db: { image: 'db:2', volumes: ['old:/data'], secrets: ['key'] } },
+      volumes: { old: { external: true } },
+      secrets: { key: { external: true } },
+    });
+    const { err } = await attempt('up');
+    assert.match(err, /db needs the external volume old, .* remove `external: true`/);
+    assert.match(err, /db needs the external secret key, .*\nNothing was changed\./);
+    assert.match(podOf('db')!.containers[0]!.image!, /^db:1@/);
+  });
+
   it('sees commits and images, and goes further back with each rollback', async () => {
     const git = (...args: readonly string[]): string =>
       execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@a.test', ...args], {

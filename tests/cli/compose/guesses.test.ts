@@ -87,7 +87,10 @@ describe('the surroundings of a Compose service', () => {
   it('have the whole host name', () => {
     const { spec, metadata } = podOf('hostname: Mail.example.com');
     assert.equal((spec as { hostnameOverride?: string }).hostnameOverride, 'mail.example.com');
-    assert.equal(metadata!.annotations!['skein.dev/own-names'], 'app,mail.example.com,mail,shop-app-1');
+    assert.equal(
+      metadata!.annotations!['skein.dev/own-names'],
+      'app,mail.example.com,mail,shop-app-1,app.shop_default',
+    );
     assert.match(
       podOf('hostname: mail, domainname: example.com').metadata!.annotations![
         'skein.dev/own-names'
