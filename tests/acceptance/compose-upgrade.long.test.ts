@@ -1,0 +1,104 @@
+// A Compose project of release 0.4.0 keeps its pods, its data and its routes, and exposes nothing new.
+
+import assert from 'node:assert/strict';
+import { currentArchive, releasedArchive } from '../e2e/released-build.ts';
+import { eventually } from '../until.ts';
+import { prepareLaptop, runOnLaptop, writeOnLaptop } from './compose-site.ts';
+import { useSite } from './site-fixture.ts';
+import { addressOf } from './site.ts';
+
+const MACHINES = ['m1', 'm2'];
+
+const PROJECT = `services:
+  web:
+    image: busybox:uclibc
+    command: httpd -f -p 80 -h /www
+    init: true
+    hostname: web.shop.test
+    volumes: ['./www:/www:ro']
+    x-skein: { host: shop.test, port: 80, tls: false }
+  admin:
+    image: busybox:uclibc
+    command: httpd -f -p 80 -h /etc
+    init: true
+    expose: [80]
+    labels: ['traefik.http.routers.admin.rule=Host(\`admin.test\`)']
+  db:
+    image: busybox:uclibc
+    command: sleep 9999
+    init: true
+    environment: [RELEASE]
+    volumes: ['data:/data']
+  migrate:
+    image: busybox:uclibc
+    command: sh -c 'echo migrated >> /data/log'
+    restart: 'no'
+    volumes: ['data:/data']
+volumes: { data: {} }
+`;
+
+describe('a Compose project that release 0.4.0 has deployed', function () {
+  const site = useSite(this, MACHINES, {
+    hasSsh: true,
+    moreFiles: async () => [await releasedArchive('0.4.0')],
+  });
+  this.bail(true);
+  const run = (script: string): Promise<string> => runOnLaptop(site(), `cd shop; ${script}`);
+  const containers = (): Promise<string> =>
+    run("skein get pods -n shop -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'");
+  let released: string;
+
+  async function expectDataAndRoutes(): Promise<void> {
+    assert.equal(await run('skein compose exec -T db cat /data/log'), 'migrated\n');
+    const visit = (host: string): Promise<string> =>
+      run(`curl -s -m 5 -H 'Host: ${host}' http://${addressOf(1)}/ || true`);
+    await eventually(
+      () => visit('shop.test'),
+      (page) => page === 'shop',
+    );
+    assert.match(await visit('admin.test'), /Nothing is served/);
+  }
+
+  before(async () => {
+    const install = (name: string, flags: string): Promise<string> =>
+      site()
+        .machine(name)
+        .run(`tar -xzf skein-0.4.0-*.tar.gz --strip-components=1; ./skein install ${flags}`);
+    await install('m2', /\.\/skein install (.*)/.exec(await install('m1', ''))![1]!);
+    const invitation = await site().machine('m1').run('skein user invite dev --role admin');
+    await prepareLaptop(site());
+    writeOnLaptop(site(), { 'shop/compose.yaml': PROJECT, 'shop/www/index.html': 'shop' });
+    await run(`mkdir ../old; tar -xzf ${await releasedArchive('0.4.0')} --strip-components=1 -C ../old
+      ../old/skein login '${/^https:\S+$/m.exec(invitation)![0]}'
+      ../old/skein deploy`);
+    await expectDataAndRoutes();
+    released = await containers();
+  });
+
+  it('keeps its containers when this release deploys it to the old machines', async () => {
+    await run('skein deploy');
+    assert.equal(await containers(), released);
+    await expectDataAndRoutes();
+  });
+
+  it('keeps them through the upgrade, and through the next deployment', async () => {
+    await run(`skein upgrade apply ${await currentArchive()}; skein upgrade finish; skein deploy`);
+    assert.equal(await containers(), released);
+    await expectDataAndRoutes();
+    assert.match(await run('skein deploy'), /^no changes$/m);
+  });
+
+  it("gets Docker's surroundings with a change, and can go back", async () => {
+    await run('RELEASE=2 skein deploy');
+    assert.match(await run('skein compose exec -T db nslookup -type=a web. 127.0.0.11'), /^Name:/m);
+    await expectDataAndRoutes();
+    await run('skein compose rollback');
+    assert.doesNotMatch(await run('skein compose exec -T db env'), /RELEASE|KUBERNETES/);
+    await expectDataAndRoutes();
+  });
+
+  it('can still be deployed by the command line of 0.4.0', async () => {
+    await run('../old/skein deploy');
+    await expectDataAndRoutes();
+  });
+});
