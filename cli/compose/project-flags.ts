@@ -45,7 +45,7 @@ export const projectFlags: FlagDefinitions = {
   },
 };
 
-function environmentOf({ args, terminal }: Invocation): string | undefined {
+export function environmentOf({ args, terminal }: Invocation): string | undefined {
   const name = args.text('environment') ?? (terminal.environment['SKEIN_ENVIRONMENT'] || undefined);
   if (name === undefined || /^[a-z\d]([-a-z\d]{0,20}[a-z\d])?$/.test(name)) return name;
   throw wrongUsage(
@@ -53,12 +53,19 @@ function environmentOf({ args, terminal }: Invocation): string | undefined {
   );
 }
 
+type ReadOptions = Pick<ProjectRequest, 'ignoresServiceFiles'>;
+
+/** The project's name, if the user has given one that needs no file. */
+export const givenProjectName = ({ args, terminal }: Invocation): string | undefined =>
+  args.text('project-name') ?? (terminal.environment['COMPOSE_PROJECT_NAME'] || undefined);
+
 /** The project as it runs in a cluster. Throws if a named service is left out there. */
 export function projectOf(
   invocation: Invocation,
   services: readonly string[] = invocation.args.positionals,
+  options: ReadOptions = {},
 ): ComposeProject {
-  const project = withoutDockerClients(writtenProjectOf(invocation, services));
+  const project = withoutDockerClients(writtenProjectOf(invocation, services, options));
   const absent = services.find((key) => !Object.hasOwn(project.model.services, key));
   if (absent !== undefined)
     throw refused(`${absent} does not run in the cluster: ${project.leftOut?.[absent]}.`);
@@ -69,6 +76,7 @@ export function projectOf(
 export function writtenProjectOf(
   invocation: Invocation,
   services: readonly string[] = invocation.args.positionals,
+  options: ReadOptions = {},
 ): ComposeProject {
   const { args, terminal } = invocation;
   const environmentName = environmentOf(invocation);
@@ -81,7 +89,7 @@ export function writtenProjectOf(
     envFiles: args.texts('env-file'),
     profiles: args.texts('profile'),
     services,
-
+    ...options,
     ...(projectName !== undefined && { projectName }),
     ...(projectDirectory !== undefined && { projectDirectory }),
   };
@@ -118,7 +126,7 @@ function inOwnNamespace(
 /** For a command whose flags name the project: the files, if there are any, may still name its cluster. */
 export function optionalProjectOf(invocation: Invocation): ComposeProject | undefined {
   try {
-    return projectOf(invocation, []);
+    return projectOf(invocation, [], { ignoresServiceFiles: true });
   } catch (error) {
     // Without an environment's files, the command would act on the current cluster, which may be another one.
     if (environmentOf(invocation) !== undefined) throw error;

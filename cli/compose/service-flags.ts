@@ -1,5 +1,6 @@
 // The flags and arguments with which the `skein compose` commands select services of the project in this folder.
 
+import { connectDeployedProject, type ConnectedProject } from './deployed-project.ts';
 import type { ProjectObjects } from './deploy/project-objects.ts';
 import { connectProject, projectFlags, projectOf } from './project-flags.ts';
 import type { ComposeProject } from './project.ts';
@@ -23,15 +24,29 @@ export interface InProject extends Invocation {
   readonly keys: readonly string[];
 }
 
-export const inProject =
-  (run: (invocation: InProject) => Promise<number | void>): Command['run'] =>
+type ProjectRun = (invocation: InProject) => Promise<number | void>;
+
+const runWith =
+  (
+    connect: (invocation: Invocation) => Promise<ConnectedProject>,
+    run: ProjectRun,
+  ): Command['run'] =>
   async (invocation) => {
     const { args } = invocation;
-    const project = projectOf(invocation);
-    const objects = await connectProject(invocation, project.model);
+    const { project, objects } = await connect(invocation);
     const session = { ...(await invocation.session()), namespace: objects.namespace };
     const keys = inStartOrder(project.model).filter(
       (key) => args.positionals.length === 0 || args.positionals.includes(key),
     );
     return run({ ...invocation, session: () => Promise.resolve(session), project, objects, keys });
   };
+
+export const inProject = (run: ProjectRun): Command['run'] =>
+  runWith(async (invocation) => {
+    const project = projectOf(invocation);
+    return { project, objects: await connectProject(invocation, project.model) };
+  }, run);
+
+/** For a command that needs only the names and the dependencies of the services. */
+export const inDeployedProject = (run: ProjectRun): Command['run'] =>
+  runWith(connectDeployedProject, run);

@@ -12,7 +12,7 @@ import {
   upload,
   type ContainerPath,
 } from '../../workloads/file-copy.ts';
-import { connectProject, projectOf } from '../project-flags.ts';
+import { connectDeployedProject } from '../deployed-project.ts';
 import { selectionFlags } from '../service-flags.ts';
 import { runningPods } from '../service-pods.ts';
 
@@ -76,7 +76,7 @@ export const composeCpCommand: Command = {
     if (target && !existsSync(resolve(terminal.directory, from)))
       throw refused(`There is no file or directory ${from}.`);
     const [, key = '', given = ''] = source ?? target!;
-    const objects = await connectProject(invocation, projectOf(invocation, [key]).model);
+    const { objects } = await connectDeployedProject(invocation, [key]);
     const context = { client: objects.client, terminal };
     // Docker takes a relative path from the root, and not from the working directory.
     const path = given.startsWith('/') ? given : `/${given}`;

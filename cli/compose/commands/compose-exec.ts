@@ -1,7 +1,13 @@
 // `skein compose exec` and `run`: a command in a service's container, or in a new one like it.
 
 import { Readable } from 'node:stream';
-import { selectionFlags, unneeded, inProject, type InProject } from '../service-flags.ts';
+import {
+  selectionFlags,
+  unneeded,
+  inDeployedProject,
+  inProject,
+  type InProject,
+} from '../service-flags.ts';
 import { pairOf } from '../../objects/create/maker-flags.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
@@ -60,7 +66,7 @@ const exec: Command = {
     'skein compose exec db psql -U postgres',
     'skein compose exec -u www-data app php occ status',
   ],
-  run: inProject(async (invocation) => {
+  run: inDeployedProject(async (invocation) => {
     const { args, terminal, objects } = invocation;
     const key = onlyService(invocation);
     if (args.rest.length === 0) throw wrongUsage('Specify a command.');

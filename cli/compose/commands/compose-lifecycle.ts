@@ -1,6 +1,6 @@
 // `skein compose stop`, `start` and `restart`, as layers over scaling and `skein rollout`.
 
-import { selectionFlags, type InProject, inProject } from '../service-flags.ts';
+import { selectionFlags, type InProject, inDeployedProject } from '../service-flags.ts';
 import { serviceNameOf } from '../deploy/plan.ts';
 import { isStopped } from '../deploy/stopping.ts';
 import type { KubeObject } from '../translate/context.ts';
@@ -27,7 +27,7 @@ const serviceCommand = (
   usage: '[SERVICE…]',
   flags: selectionFlags,
   asksPeer: true,
-  run: inProject((invocation) => {
+  run: inDeployedProject((invocation) => {
     const { args, terminal, objects, project, keys } = invocation;
     const inferredFrom = args.text('project-name') === undefined ? project : undefined;
     return withWorkloads({ objects, terminal }, inferredFrom, async (context, workloads) => {

@@ -7,7 +7,7 @@ import type { Command } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { serviceNameOf } from '../deploy/plan.ts';
-import { inProject, selectionFlags, unneeded, type InProject } from '../service-flags.ts';
+import { inDeployedProject, selectionFlags, unneeded, type InProject } from '../service-flags.ts';
 import { podsOf, podState } from '../service-pods.ts';
 import { objectName } from '../translate/names.ts';
 
@@ -103,7 +103,7 @@ export const composePsCommand: Command = {
     output: { short: 'o', value: 'FORMAT', help: 'json for one array of the same objects' },
   },
   asksPeer: true,
-  run: inProject(async (invocation) => {
+  run: inDeployedProject(async (invocation) => {
     const { args, terminal, objects } = invocation;
     const format = args.text('output') ?? args.text('format') ?? 'table';
     if (format !== 'table' && format !== 'json')

@@ -1,6 +1,6 @@
 // `skein compose pull`, `history` and `rollback`: move a project to newer images, and back to an earlier version.
 
-import { inProject, selectionFlags } from '../service-flags.ts';
+import { inDeployedProject, inProject, selectionFlags } from '../service-flags.ts';
 import { connectProject, projectFlags, projectOf } from '../project-flags.ts';
 import { formatTable } from '../../output/table.ts';
 import type { Command } from '../../shell/command.ts';
@@ -48,7 +48,7 @@ const history: Command = {
   usage: '',
   flags: projectFlags,
   asksPeer: true,
-  run: inProject(async ({ args, objects, terminal }) => {
+  run: inDeployedProject(async ({ args, objects, terminal }) => {
     expectNoArguments(args, 'A version is of the whole project.');
     const versions = await versionsOf(objects);
     const rows = versions.map((version, index) => [

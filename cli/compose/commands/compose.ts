@@ -1,6 +1,6 @@
 // `skein compose logs` and `config`: show the project in this folder.
 
-import { selectionFlags, inProject } from '../service-flags.ts';
+import { selectionFlags, inDeployedProject } from '../service-flags.ts';
 import { unfoldJobs } from '../read/jobs.ts';
 import { writtenProjectOf } from '../project-flags.ts';
 import { objectName, PROJECT_LABEL, SERVICE_LABEL } from '../translate/names.ts';
@@ -31,7 +31,7 @@ export const composeLogsCommand: Command = {
   asksPeer: true,
   outputPolicy: 'end',
   examples: ['skein compose logs -f', 'skein compose logs --tail 100 web'],
-  run: inProject(async (invocation) => {
+  run: inDeployedProject(async (invocation) => {
     const { args, terminal, project, keys } = invocation;
     const since = args.text('since');
     const isWholeLog = ['all', '-1'].includes(args.text('tail') ?? 'all');

@@ -96,7 +96,10 @@ async function undeploy(invocation: Invocation, deletesVolumes: boolean): Promis
   );
   const name = args.text('project-name');
   // With a name, the files are optional, but they may say in which cluster the project is.
-  const project = name === undefined ? projectOf(invocation) : optionalProjectOf(invocation);
+  const project =
+    name === undefined
+      ? projectOf(invocation, [], { ignoresServiceFiles: true })
+      : optionalProjectOf(invocation);
   const objects = await connectProject(invocation, project?.model ?? { name: name! });
   const inferredFrom = name === undefined ? project : undefined;
   const { services, claims } = await undeployProject(

@@ -1,7 +1,7 @@
 // Finds a project's Compose files, directory, variables and name from the command line and the COMPOSE_* variables.
 
 import { basename, delimiter, dirname, join, resolve } from 'node:path';
-import { refused } from '../../shell/failure.ts';
+import { CommandFailure, EXIT, refused } from '../../shell/failure.ts';
 import { withEnvFiles } from './env-file.ts';
 import { nameOf, readDocuments, type Reader } from './files.ts';
 import { interpolateTree, type Variables } from './interpolation.ts';
@@ -21,7 +21,12 @@ export interface ProjectRequest {
   /** A named environment, such as `staging`, which has files of its own. */
   readonly environmentName?: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
+  /** For a command that creates no container: the env files and label files of services need not exist. */
+  readonly ignoresServiceFiles?: boolean;
 }
+
+/** No file was named, and the search has found none. */
+export class NoComposeFile extends CommandFailure {}
 
 /** The main project, or an included one. All paths are absolute. */
 export interface ProjectSource {
@@ -59,7 +64,10 @@ function searchUpwards(reader: Reader, start: string): string[] {
     const main = findFirst(reader, directory, FILE_NAMES);
     if (main.length > 0) return [...main, ...findFirst(reader, directory, OVERRIDE_NAMES)];
     if (directory === dirname(directory)) {
-      throw refused(`There is no compose.yaml in ${start} or above it. Name the file with -f.`);
+      throw new NoComposeFile(
+        EXIT.refused,
+        `There is no compose.yaml in ${start} or above it. Name the file with -f.`,
+      );
     }
   }
 }

@@ -53,11 +53,13 @@ export function readProject(
   const enabled = selectProfiles(whole, profiles, request.services);
   checkServices(enabled, whole, reader);
   const selected = selectServices(enabled, request.services);
-  const active = dropUnusedResources(readServiceFiles(reader, selected, variables));
+  const lenient = { ...reader, ...createDiagnostics() };
+  const active = dropUnusedResources(
+    readServiceFiles(request.ignoresServiceFiles === true ? lenient : reader, selected, variables),
+  );
   reader.throwErrors();
 
   // The env files of the services that the command line leaves out need not exist.
-  const lenient = { ...reader, ...createDiagnostics() };
   const enabledModel =
     selected === enabled ? undefined : modelOf(readServiceFiles(lenient, enabled, variables));
   const model = modelOf(active);
