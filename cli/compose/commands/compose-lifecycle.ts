@@ -1,14 +1,18 @@
 // `skein compose stop`, `start` and `restart`, as layers over scaling and `skein rollout`.
 
 import { selectionFlags, type InProject, inDeployedProject } from '../service-flags.ts';
+import type { ComposeDependency } from '../project.ts';
 import { serviceNameOf } from '../deploy/plan.ts';
 import { isStopped } from '../deploy/stopping.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { objectName } from '../translate/names.ts';
+import { inStartOrder } from '../translate/translate.ts';
 import type { Command } from '../../shell/command.ts';
 import { refused } from '../../shell/failure.ts';
 import type { ProjectContext } from '../deploy/project-objects.ts';
 import { startAndWait, stopAndWait, withWorkloads } from '../service-lifecycle.ts';
+
+type Verb = 'stop' | 'start' | 'restart';
 
 interface Service {
   readonly context: ProjectContext;
@@ -16,9 +20,27 @@ interface Service {
   readonly workload: KubeObject;
 }
 
+/** The services that the named ones bring with them: dependencies start, and dependents with `restart: true` restart. */
+function withRelatedServices(verb: Verb, { project, keys }: InProject): readonly string[] {
+  const { services } = project.enabled;
+  const order = inStartOrder(project.enabled);
+  const selected = new Set(keys);
+  const dependenciesOf = (key: string): readonly (readonly [string, ComposeDependency])[] =>
+    Object.entries(services[key]?.depends_on ?? {});
+  if (verb === 'start')
+    for (const key of selected) for (const [other] of dependenciesOf(key)) selected.add(other);
+  if (verb === 'restart')
+    for (const key of order)
+      if (
+        dependenciesOf(key).some(([other, { restart }]) => restart === true && selected.has(other))
+      )
+        selected.add(key);
+  return order.filter((key) => selected.has(key));
+}
+
 /** `work` returns the service's new state. Unless they are named, services without a lasting workload are skipped. */
 const serviceCommand = (
-  verb: 'stop' | 'start' | 'restart',
+  verb: Verb,
   summary: string,
   work: (invocation: InProject, service: Service) => Promise<string>,
 ): Command => ({
@@ -31,11 +53,18 @@ const serviceCommand = (
     const { args, terminal, objects, project, keys } = invocation;
     const inferredFrom = args.text('project-name') === undefined ? project : undefined;
     return withWorkloads({ objects, terminal }, inferredFrom, async (context, workloads) => {
-      for (const key of verb === 'stop' ? keys.toReversed() : keys) {
+      const selected = withRelatedServices(verb, invocation);
+      for (const key of verb === 'stop' ? selected.toReversed() : selected) {
         // A job has a CronJob for each schedule.
         const [workload, ...further] = workloads.filter(
           (deployed) => serviceNameOf(deployed) === objectName(key),
         );
+        // A dependency that runs needs no start. A dependent that the user has stopped stays stopped.
+        const isAffected =
+          workload !== undefined &&
+          workload.kind !== 'CronJob' &&
+          isStopped(workload) === (verb === 'start');
+        if (!keys.includes(key) && !isAffected) continue;
         for (const other of further) await work(invocation, { context, key, workload: other });
         if (workload?.spec?.replicas === 0 && !isStopped(workload))
           terminal.out(`${key} is scaled to 0 replicas\n`);

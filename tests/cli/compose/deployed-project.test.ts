@@ -28,6 +28,42 @@ describe('a deployed Compose project', () => {
     assert.match((await attempt('-p shop --environment staging stop')).err, /no compose.yaml/);
   });
 
+  it('starts the stopped dependencies of a named service', async () => {
+    const needing = (...keys: readonly string[]): object => ({ image: 'web:2', depends_on: keys });
+    define({ web: needing('api'), api: needing('db'), db: needing(), other: needing('db') });
+    await compose('up');
+    await compose('stop');
+    assert.equal(
+      (await compose('start web')).out.match(/^\w+ started$/gm)?.join(),
+      'db started,api started,web started',
+    );
+    await compose('stop');
+    remove('compose.yaml');
+    await compose('-p shop start api');
+    assert.deepEqual(started(), ['api', 'db']);
+  });
+
+  it('restarts the running services that ask for it with their dependency', async () => {
+    const needing = (key: string, restart: boolean): object => ({
+      image: 'web:2',
+      depends_on: { [key]: { condition: 'service_started', restart } },
+    });
+    define({
+      web: needing('api', true),
+      api: needing('db', true),
+      db: { image: 'db:1' },
+      other: needing('db', false),
+      idle: needing('db', true),
+    });
+    await compose('up');
+    await compose('stop idle');
+    assert.deepEqual((await compose('restart db')).out.match(/^\w+(?= restarted$)/gm), [
+      'db',
+      'api',
+      'web',
+    ]);
+  });
+
   it('can be listed, stopped and removed without the env files of its services', async () => {
     define({ web: { image: 'web:2', env_file: 'web.env' } });
     write('web.env', 'A=b');
