@@ -12,7 +12,7 @@ import { pairOf } from '../../objects/create/maker-flags.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import type { FlagDefinitions } from '../../shell/flags.ts';
-import { runningPods } from '../service-pods.ts';
+import { podForExec } from '../service-pods.ts';
 import { execInPod } from '../../workloads/pod-exec.ts';
 import { timeoutFlag, timeoutOf } from '../deploy-flags.ts';
 import { wrappedCommand } from '../exec-wrapper.ts';
@@ -70,7 +70,7 @@ const exec: Command = {
     const { args, terminal, objects } = invocation;
     const key = onlyService(invocation);
     if (args.rest.length === 0) throw wrongUsage('Specify a command.');
-    const [pod] = await runningPods(objects, key, args.count('index') ?? 1);
+    const pod = await podForExec(objects, key, args.count('index'));
     const isDetached = args.isSet('detach') === true;
     const settings = {
       user: args.text('user'),
@@ -78,9 +78,9 @@ const exec: Command = {
       environment: environmentOf(invocation),
       isDetached,
     };
-    const { container, prefix } = await execTargetFor({ objects, terminal }, pod!, settings.user);
+    const { container, prefix } = await execTargetFor({ objects, terminal }, pod, settings.user);
     return execInPod(await invocation.session(), terminal, {
-      target: pod!.metadata!.name!,
+      target: pod.metadata!.name!,
       container,
       argv: [...prefix, ...wrappedCommand(args.rest, settings)],
       stdin: !isDetached && args.isSet('interactive') !== false,

@@ -7,8 +7,8 @@ import type { Command } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { serviceNameOf } from '../deploy/plan.ts';
-import { inDeployedProject, selectionFlags, unneeded, type InProject } from '../service-flags.ts';
-import { podsOf, podState } from '../service-pods.ts';
+import { inDeployedProject, selectionFlags, type InProject } from '../service-flags.ts';
+import { oneOffPodsOf, podsOf, podState } from '../service-pods.ts';
 import { objectName } from '../translate/names.ts';
 
 interface ServicePods {
@@ -22,11 +22,24 @@ async function servicePods({
   project,
   keys,
 }: InProject): Promise<readonly ServicePods[]> {
-  // A rollback may bring back a service that the file no longer has.
-  const known = [...keys, ...project.inactiveServices].map(objectName);
+  // A service may be of an inactive profile, and a rollback may bring back one that the file no longer has.
+  const known = keys.map(objectName);
+  const keyOf = (name: string): string =>
+    project.inactiveServices.find((key) => objectName(key) === name) ?? name;
   const deployed = args.positionals.length > 0 ? [] : await objects.list('Deployment');
-  const all = [...keys, ...deployed.map(serviceNameOf).filter((name) => !known.includes(name))];
-  return Promise.all(all.map(async (key) => ({ key, pods: await podsOf(objects, key) })));
+  const all = [
+    ...keys,
+    ...deployed
+      .map(serviceNameOf)
+      .filter((name) => !known.includes(name))
+      .map(keyOf),
+  ];
+  return Promise.all(
+    all.map(async (key) => {
+      const oneOffs = args.isSet('all') === true ? await oneOffPodsOf(objects, key) : [];
+      return { key, pods: [...(await podsOf(objects, key)), ...oneOffs] };
+    }),
+  );
 }
 
 /** In the words of Docker. */
@@ -88,7 +101,7 @@ export const composePsCommand: Command = {
   usage: '[SERVICE…]',
   flags: {
     ...selectionFlags,
-    all: unneeded('a'),
+    all: { short: 'a', help: 'also the pods of `run`' },
     quiet: { short: 'q', help: 'only the names of the pods' },
     services: { help: 'only the names of the services that have a pod' },
     status: {

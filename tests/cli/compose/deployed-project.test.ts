@@ -3,6 +3,10 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { ProjectObjects } from '../../../cli/compose/deploy/project-objects.ts';
+import { podForExec } from '../../../cli/compose/service-pods.ts';
+import { ONE_OFF } from '../../../cli/compose/translate/one-off.ts';
 import { useComposeProject } from './compose-project.ts';
 
 describe('a deployed Compose project', () => {
@@ -64,6 +68,16 @@ describe('a deployed Compose project', () => {
     ]);
   });
 
+  it('lists the deployed services of an inactive profile, and with -a the pods of `run`', async () => {
+    define({ web: { image: 'web:2' }, my_tool: { image: 'db:1', profiles: ['tools'] } });
+    await compose('up web');
+    assert.doesNotMatch((await compose('ps')).out, /tool/);
+    await compose('up my_tool');
+    assert.match((await compose('ps')).out, /^my_tool /m);
+    await compose('run -d --name once web sleep 9');
+    assert.deepEqual([(await compose('ps -q')).out, (await compose('ps -aq')).out], ['', 'once\n']);
+  });
+
   it('can be listed, stopped and removed without the env files of its services', async () => {
     define({ web: { image: 'web:2', env_file: 'web.env' } });
     write('web.env', 'A=b');
@@ -72,5 +86,26 @@ describe('a deployed Compose project', () => {
     assert.match((await attempt('up')).err, /no env file web.env/);
     for (const verb of ['ps', 'stop', 'start', 'down']) await compose(verb);
     assert.deepEqual(started(), []);
+  });
+});
+
+describe('the pod of `compose exec`', () => {
+  const running = (name: string, labels: Record<string, string>): object => ({
+    metadata: { name, labels },
+    status: { containerStatuses: [{ state: { running: {} } }] },
+  });
+  const [once, replica] = [running('once', { [ONE_OFF]: 'true' }), running('replica', {})];
+  async function chosenFrom(pods: readonly Pod[], index?: number): Promise<string | undefined> {
+    const list = (_kind: string, labels: Record<string, string>): Promise<readonly Pod[]> =>
+      Promise.resolve(pods.filter((pod) => labels[ONE_OFF] === undefined || pod === once));
+    return (await podForExec({ list } as unknown as ProjectObjects, 'web', index)).metadata!.name;
+  }
+
+  it('is one of `run` only without a replica and without --index', async () => {
+    assert.deepEqual(
+      [await chosenFrom([once, replica]), await chosenFrom([once])],
+      ['replica', 'once'],
+    );
+    await assert.rejects(chosenFrom([once], 1), /web is not running/);
   });
 });
