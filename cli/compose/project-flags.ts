@@ -43,6 +43,10 @@ export const projectFlags: FlagDefinitions = {
     value: 'NAME',
     help: 'the namespace (default: the name of the project)',
   },
+  // Scripts for Docker have these. They change only its output and the names of its containers.
+  ansi: { value: 'WHEN', hidden: true, help: 'has no effect' },
+  progress: { value: 'TYPE', hidden: true, help: 'has no effect' },
+  compatibility: { hidden: true, help: 'has no effect' },
 };
 
 export function environmentOf({ args, terminal }: Invocation): string | undefined {

@@ -21,7 +21,7 @@ function toBuild({ args, project, keys }: InProject): ComposeProject {
     return value === undefined ? [] : [[text, value] as const];
   });
   const services = builtServices(project)
-    .filter((key) => keys.includes(key))
+    .filter((key) => keys.includes(key) || args.isSet('with-dependencies') === true)
     .map((key) => {
       const service = project.model.services[key]!;
       const build = {
@@ -45,11 +45,17 @@ export const composeBuildCommand: Command = {
     'build-arg': { value: 'KEY[=VALUE]', repeatable: true, help: 'an argument of the Dockerfiles' },
     'no-cache': { help: 'build all layers again' },
     pull: { help: 'pull newer base images' },
+    'with-dependencies': { help: 'also build the dependencies of the named services' },
+    quiet: { short: 'q', help: 'print nothing on standard output' },
   },
   asksPeer: true,
   examples: ['skein compose build --pull'],
   run: inProject(async (invocation) => {
-    const { args, terminal, objects: unlocked, project } = invocation;
+    const { args, objects: unlocked, project } = invocation;
+    const terminal =
+      args.isSet('quiet') === true
+        ? { ...invocation.terminal, out: () => undefined }
+        : invocation.terminal;
     const wanted = toBuild(invocation);
     if (builtServices(wanted).length === 0) return terminal.err('No service has a `build`.\n');
     const draft = draftOf(terminal, project, unlocked.namespace);

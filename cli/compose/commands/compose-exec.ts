@@ -1,6 +1,12 @@
 // `skein compose exec` and `run`: a command in a service's container, or in a new one like it.
 
+import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
+import type { YamlNode } from '../../../runtime/index.ts';
+import { readOptionalFile } from '../deploy/local-files.ts';
+import { createDiagnostics } from '../read/diagnostics.ts';
+import { readEnvFile } from '../read/env-file.ts';
+import { textOf } from '../read/tree.ts';
 import {
   selectionFlags,
   unneeded,
@@ -51,6 +57,24 @@ const environmentOf = ({ args, project }: InProject): OneOffRun['environment'] =
     const value = project.environment[text];
     return value === undefined ? [] : [[text, value] as const];
   });
+
+function variablesFromFiles({ args, terminal, project }: InProject): OneOffRun['environment'] {
+  const { directory } = terminal;
+  const reader = { ...createDiagnostics(), directory, home: undefined, readFile: readOptionalFile };
+  const values = new Map<string, YamlNode>();
+  for (const file of args.texts('env-from-file'))
+    if (
+      !readEnvFile(
+        reader,
+        { path: resolve(directory, file) },
+        values,
+        (name) => project.environment[name],
+      )
+    )
+      throw refused(`${file}: there is no such file. Correct the path in --env-from-file.`);
+  reader.throwErrors();
+  return [...values].map(([name, node]) => [name, textOf(node)!]);
+}
 
 const exec: Command = {
   name: 'compose exec',
@@ -109,7 +133,7 @@ function runOf(invocation: InProject, key: string): OneOffRun {
     labels: Object.fromEntries(args.texts('label').map((text) => pairOf(text, 'label'))),
     entrypoint: args.text('entrypoint'),
     command: args.rest,
-    environment: environmentOf(invocation),
+    environment: [...new Map([...variablesFromFiles(invocation), ...environmentOf(invocation)])],
     workingDir: args.text('workdir'),
     stdin: tty || args.isSet('interactive') === true,
     tty,
@@ -161,9 +185,15 @@ const run: Command = {
     entrypoint: { value: 'PROGRAM', help: "replace the image's entrypoint" },
     volume: {
       short: 'v',
+      aliases: ['volumes'],
       value: 'SOURCE:PATH',
       repeatable: true,
       help: 'mount a volume, or a folder that is copied there and back',
+    },
+    'env-from-file': {
+      value: 'FILE',
+      repeatable: true,
+      help: 'a file with environment variables, which --env overrides',
     },
     name: { value: 'NAME', help: 'the name of the pod' },
     label: { short: 'l', value: 'KEY=VALUE', repeatable: true, help: 'an annotation of the pod' },

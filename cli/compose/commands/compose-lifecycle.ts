@@ -10,6 +10,7 @@ import { inStartOrder } from '../translate/translate.ts';
 import type { Command } from '../../shell/command.ts';
 import { refused } from '../../shell/failure.ts';
 import type { ProjectContext } from '../deploy/project-objects.ts';
+import { checkStopTimeout, stopTimeoutFlag } from '../stop-timeout.ts';
 import { startAndWait, stopAndWait, withWorkloads } from '../service-lifecycle.ts';
 
 type Verb = 'stop' | 'start' | 'restart';
@@ -47,13 +48,14 @@ const serviceCommand = (
   name: `compose ${verb}`,
   summary,
   usage: '[SERVICE…]',
-  flags: selectionFlags,
+  flags: verb === 'start' ? selectionFlags : { ...selectionFlags, timeout: stopTimeoutFlag },
   asksPeer: true,
   run: inDeployedProject((invocation) => {
     const { args, terminal, objects, project, keys } = invocation;
     const inferredFrom = args.text('project-name') === undefined ? project : undefined;
     return withWorkloads({ objects, terminal }, inferredFrom, async (context, workloads) => {
       const selected = withRelatedServices(verb, invocation);
+      await checkStopTimeout(args, objects, selected);
       for (const key of verb === 'stop' ? selected.toReversed() : selected) {
         // A job has a CronJob for each schedule.
         const [workload, ...further] = workloads.filter(

@@ -21,6 +21,7 @@ import {
 import { draftOf } from '../deploy/translation.ts';
 import { builderFlag, registryAuthFlag, timeoutFlag, timeoutOf } from '../deploy-flags.ts';
 import { undeployProject } from '../deploy/undeploy-project.ts';
+import { checkStopTimeout, stopTimeoutFlag } from '../stop-timeout.ts';
 import { unneeded } from '../service-flags.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
@@ -101,6 +102,7 @@ async function undeploy(invocation: Invocation, deletesVolumes: boolean): Promis
       ? projectOf(invocation, [], { ignoresServiceFiles: true })
       : optionalProjectOf(invocation);
   const objects = await connectProject(invocation, project?.model ?? { name: name! });
+  await checkStopTimeout(args, objects);
   const inferredFrom = name === undefined ? project : undefined;
   const { services, claims } = await undeployProject(
     { objects, terminal },
@@ -190,6 +192,8 @@ const down: Command = {
     ...projectFlags,
     volumes: { ...deleteVolumesFlag, short: 'v' },
     'remove-orphans': unneeded(),
+    timeout: stopTimeoutFlag,
+    rmi: { value: 'TYPE', help: 'has no effect: built images are always unloaded' },
   },
   examples: ['skein compose down'],
   run: (invocation) => undeploy(invocation, invocation.args.isSet('volumes') === true),
