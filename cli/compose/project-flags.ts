@@ -57,7 +57,7 @@ export function environmentOf({ args, terminal }: Invocation): string | undefine
   );
 }
 
-type ReadOptions = Pick<ProjectRequest, 'ignoresServiceFiles'>;
+type ReadOptions = Pick<ProjectRequest, 'ignoresServiceFiles' | 'resolvesIncludedSecrets'>;
 
 /** The project's name, if the user has given one that needs no file. */
 export const givenProjectName = ({ args, terminal }: Invocation): string | undefined =>
@@ -69,7 +69,9 @@ export function projectOf(
   services: readonly string[] = invocation.args.positionals,
   options: ReadOptions = {},
 ): ComposeProject {
-  const project = withoutDockerClients(writtenProjectOf(invocation, services, options));
+  const project = withoutDockerClients(
+    writtenProjectOf(invocation, services, { ...options, resolvesIncludedSecrets: true }),
+  );
   const absent = services.find((key) => !Object.hasOwn(project.model.services, key));
   if (absent !== undefined)
     throw refused(`${absent} does not run in the cluster: ${project.leftOut?.[absent]}.`);

@@ -23,6 +23,8 @@ export interface ProjectRequest {
   readonly environment: Readonly<Record<string, string | undefined>>;
   /** For a command that creates no container: the env files and label files of services need not exist. */
   readonly ignoresServiceFiles?: boolean;
+  /** Puts the values of included projects' secrets into the model, which must then not be printed. */
+  readonly resolvesIncludedSecrets?: boolean;
 }
 
 /** No file was named, and the search has found none. */

@@ -10,6 +10,8 @@ export interface Reader extends Diagnostics {
   /** The working directory, to which messages make file names relative. */
   readonly directory: string;
   readonly home: string | undefined;
+  /** Collects the values of the secrets and configs that included projects take from their variables. */
+  readonly includedValues?: Map<string, string>;
   readonly readFile: (absolutePath: string) => Uint8Array | undefined;
 }
 

@@ -6,6 +6,7 @@ import type { ProjectSource } from './discovery.ts';
 import { withEnvFiles } from './env-file.ts';
 import { nameOf, readDocuments, type Reader } from './files.ts';
 import { resolveHostPaths } from './host-paths.ts';
+import { recordIncludedValues } from './included-values.ts';
 import { interpolateTree, type Variables } from './interpolation.ts';
 import { expandShortSyntax } from './long-syntax.ts';
 import { merge, removeDuplicates, settleTags } from './merge.ts';
@@ -125,6 +126,7 @@ function loadIncluded(
   const paths = named.length > 0 ? envFiles : [join(directory, '.env')];
   const variables = withEnvFiles(reader, from.variables, paths);
   const project = loadProject(reader, { files, directory, variables }, chain);
+  recordIncludedValues(reader, project, variables);
   return filterEntries(project, (key) => INCLUDED_KEYS.has(key));
 }
 

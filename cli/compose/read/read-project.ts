@@ -9,6 +9,7 @@ import { createDiagnostics } from './diagnostics.ts';
 import { discoverProject, findProjectName, splitList } from './discovery.ts';
 import type { ProjectRequest, ProjectSource } from './discovery.ts';
 import type { Reader } from './files.ts';
+import { withIncludedValues } from './included-values.ts';
 import { foldJobs } from './jobs.ts';
 import { loadProject } from './load.ts';
 import { checkSchema } from './schema.ts';
@@ -42,11 +43,21 @@ export function readProject(
 ): ComposeProject {
   const { directory, environment } = request;
   const home = environment['HOME'] ?? environment['USERPROFILE'];
-  const reader: Reader = { ...createDiagnostics(), directory, home, readFile };
+  const reader: Reader = {
+    ...createDiagnostics(),
+    directory,
+    home,
+    readFile,
+    ...(request.resolvesIncludedSecrets === true && { includedValues: new Map() }),
+  };
   const source = discoverProject(reader, request);
   const name = findProjectName(reader, source, request.projectName);
   const variables = new Map([...source.variables, ['COMPOSE_PROJECT_NAME', name]]);
-  const whole = readWhole(reader, { ...source, variables }, name);
+  const whole = withIncludedValues(
+    reader,
+    readWhole(reader, { ...source, variables }, name),
+    variables,
+  );
 
   const profiles =
     request.profiles.length > 0 ? request.profiles : splitList(variables.get('COMPOSE_PROFILES'));

@@ -78,6 +78,23 @@ describe('the owner of a Compose project', () => {
     assert.equal(view().list('PersistentVolumeClaim').length, 2);
   });
 
+  it("gets each included project's secret from its own env file, and never sees it printed", async () => {
+    for (const name of ['web', 'db']) {
+      write(`${name}/.env`, `TOKEN=token-of-${name}`);
+      write(`${name}/compose.yaml`, {
+        services: { [name]: { image: 'web:2', secrets: [`${name}-token`] } },
+        secrets: { [`${name}-token`]: { environment: 'TOKEN' } },
+      });
+    }
+    write('compose.yaml', { name: 'shop', include: ['web/compose.yaml', 'db/compose.yaml'] });
+    await compose('up');
+    const values = view()
+      .list('Secret')
+      .flatMap(({ data = {} }) => Object.values(data).map((text) => atob(text)));
+    assert.deepEqual(values.toSorted(), ['token-of-db', 'token-of-web']);
+    assert.doesNotMatch((await compose('config')).out, /token-of/);
+  });
+
   it('can run a command before the first deployment, which starts only its dependencies', async () => {
     define({
       db: { image: 'db:1' },
