@@ -20,6 +20,7 @@ import {
 } from '../deploy/deploy-project.ts';
 import { draftOf } from '../deploy/translation.ts';
 import { builderFlag, registryAuthFlag, timeoutFlag, timeoutOf } from '../deploy-flags.ts';
+import { connectDeployedProject } from '../deployed-project.ts';
 import { undeployProject } from '../deploy/undeploy-project.ts';
 import { checkStopTimeout, stopTimeoutFlag } from '../stop-timeout.ts';
 import { unneeded } from '../service-flags.ts';
@@ -97,13 +98,17 @@ async function undeploy(invocation: Invocation, deletesVolumes: boolean): Promis
   );
   const name = args.text('project-name');
   // With a name, the files are optional, but they may say in which cluster the project is.
-  const project =
+  const { project: inferredFrom, objects } =
     name === undefined
-      ? projectOf(invocation, [], { ignoresServiceFiles: true })
-      : optionalProjectOf(invocation);
-  const objects = await connectProject(invocation, project?.model ?? { name: name! });
+      ? await connectDeployedProject(invocation)
+      : {
+          project: undefined,
+          objects: await connectProject(
+            invocation,
+            optionalProjectOf(invocation)?.model ?? { name },
+          ),
+        };
   await checkStopTimeout(args, objects);
-  const inferredFrom = name === undefined ? project : undefined;
   const { services, claims } = await undeployProject(
     { objects, terminal },
     { deletesVolumes, inferredFrom },

@@ -30,6 +30,9 @@ describe('a deployed Compose project', () => {
     assert.match((await attempt('-p shop logs wbe')).err, /no service wbe/);
     assert.match((await attempt('ps')).err, /no compose.yaml/);
     assert.match((await attempt('-p shop --environment staging stop')).err, /no compose.yaml/);
+    const SKEIN_KUBECONFIG = join(api().directory, 'kubeconfig');
+    await compose('down', { environment: { SKEIN_KUBECONFIG, COMPOSE_PROJECT_NAME: 'shop' } });
+    assert.deepEqual(started(), []);
   });
 
   it('starts the stopped dependencies of a named service', async () => {
