@@ -11,6 +11,7 @@ import type { ComposeProject } from '../project.ts';
 import { declaredBy, type ServiceImage } from '../translate/service-image.ts';
 import { objectName } from '../translate/names.ts';
 import { templateOf } from '../translate/pod-template.ts';
+import { inStartOrder } from '../translate/translate.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { makeScratchDirectory } from '../../shell/scratch-directory.ts';
 
@@ -31,8 +32,9 @@ export async function architecturesOf(
   return found.length > 0 ? found : [architectureOf(process.arch)];
 }
 
+/** A Dockerfile may begin with the image of a dependency, so that comes first. */
 export const builtServices = ({ model }: ComposeProject): readonly string[] =>
-  Object.keys(model.services).filter((key) => model.services[key]!.build !== undefined);
+  inStartOrder(model).filter((key) => model.services[key]!.build !== undefined);
 
 export interface BuildOptions {
   readonly builder: Builder;

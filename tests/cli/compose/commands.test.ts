@@ -5,7 +5,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { commands } from '../../../cli/command-table.ts';
+import { builtServices } from '../../../cli/compose/deploy/images.ts';
 import { fromDockerLine } from '../../../cli/compose/project-flags.ts';
+import type { ComposeProject } from '../../../cli/compose/project.ts';
 import { oneOffPod, type OneOff } from '../../../cli/compose/translate/one-off.ts';
 import { runAs, type Ran } from '../api-server.ts';
 import { IDLE, startComposeApi, type ComposeApi } from './compose-api.ts';
@@ -68,6 +70,16 @@ volumes: { data: {} }
   it("drops the service's command with its entrypoint", () => {
     const { command, args = [] } = specOf({ entrypoint: 'sh' }).containers[0]!;
     assert.deepEqual([command, args], [['sh'], []]);
+  });
+});
+
+describe('the images of a project', () => {
+  it('are built after those of their dependencies', () => {
+    const services = { app: { build: {}, depends_on: { base: {} } }, base: { build: {} }, db: {} };
+    assert.deepEqual(builtServices({ model: { services } } as unknown as ComposeProject), [
+      'base',
+      'app',
+    ]);
   });
 });
 
