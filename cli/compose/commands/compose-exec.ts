@@ -1,12 +1,24 @@
 // `skein compose exec` and `run`: a command in a service's container, or in a new one like it.
 
+import { resolve } from 'node:path';
 import { Readable } from 'node:stream';
-import { selectionFlags, unneeded, inProject, type InProject } from '../service-flags.ts';
+import type { YamlNode } from '../../../runtime/index.ts';
+import { readOptionalFile } from '../deploy/local-files.ts';
+import { createDiagnostics } from '../read/diagnostics.ts';
+import { readEnvFile } from '../read/env-file.ts';
+import { textOf } from '../read/tree.ts';
+import {
+  selectionFlags,
+  unneeded,
+  inDeployedProject,
+  inProject,
+  type InProject,
+} from '../service-flags.ts';
 import { pairOf } from '../../objects/create/maker-flags.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import type { FlagDefinitions } from '../../shell/flags.ts';
-import { runningPods } from '../service-pods.ts';
+import { podForExec } from '../service-pods.ts';
 import { execInPod } from '../../workloads/pod-exec.ts';
 import { timeoutFlag, timeoutOf } from '../deploy-flags.ts';
 import { wrappedCommand } from '../exec-wrapper.ts';
@@ -46,6 +58,24 @@ const environmentOf = ({ args, project }: InProject): OneOffRun['environment'] =
     return value === undefined ? [] : [[text, value] as const];
   });
 
+function variablesFromFiles({ args, terminal, project }: InProject): OneOffRun['environment'] {
+  const { directory } = terminal;
+  const reader = { ...createDiagnostics(), directory, home: undefined, readFile: readOptionalFile };
+  const values = new Map<string, YamlNode>();
+  for (const file of args.texts('env-from-file'))
+    if (
+      !readEnvFile(
+        reader,
+        { path: resolve(directory, file) },
+        values,
+        (name) => project.environment[name],
+      )
+    )
+      throw refused(`${file}: there is no such file. Correct the path in --env-from-file.`);
+  reader.throwErrors();
+  return [...values].map(([name, node]) => [name, textOf(node)!]);
+}
+
 const exec: Command = {
   name: 'compose exec',
   summary: 'Run a command in a running container of a service',
@@ -60,11 +90,11 @@ const exec: Command = {
     'skein compose exec db psql -U postgres',
     'skein compose exec -u www-data app php occ status',
   ],
-  run: inProject(async (invocation) => {
+  run: inDeployedProject(async (invocation) => {
     const { args, terminal, objects } = invocation;
     const key = onlyService(invocation);
     if (args.rest.length === 0) throw wrongUsage('Specify a command.');
-    const [pod] = await runningPods(objects, key, args.count('index') ?? 1);
+    const pod = await podForExec(objects, key, args.count('index'));
     const isDetached = args.isSet('detach') === true;
     const settings = {
       user: args.text('user'),
@@ -72,9 +102,9 @@ const exec: Command = {
       environment: environmentOf(invocation),
       isDetached,
     };
-    const { container, prefix } = await execTargetFor({ objects, terminal }, pod!, settings.user);
+    const { container, prefix } = await execTargetFor({ objects, terminal }, pod, settings.user);
     return execInPod(await invocation.session(), terminal, {
-      target: pod!.metadata!.name!,
+      target: pod.metadata!.name!,
       container,
       argv: [...prefix, ...wrappedCommand(args.rest, settings)],
       stdin: !isDetached && args.isSet('interactive') !== false,
@@ -103,7 +133,7 @@ function runOf(invocation: InProject, key: string): OneOffRun {
     labels: Object.fromEntries(args.texts('label').map((text) => pairOf(text, 'label'))),
     entrypoint: args.text('entrypoint'),
     command: args.rest,
-    environment: environmentOf(invocation),
+    environment: [...new Map([...variablesFromFiles(invocation), ...environmentOf(invocation)])],
     workingDir: args.text('workdir'),
     stdin: tty || args.isSet('interactive') === true,
     tty,
@@ -155,9 +185,15 @@ const run: Command = {
     entrypoint: { value: 'PROGRAM', help: "replace the image's entrypoint" },
     volume: {
       short: 'v',
+      aliases: ['volumes'],
       value: 'SOURCE:PATH',
       repeatable: true,
       help: 'mount a volume, or a folder that is copied there and back',
+    },
+    'env-from-file': {
+      value: 'FILE',
+      repeatable: true,
+      help: 'a file with environment variables, which --env overrides',
     },
     name: { value: 'NAME', help: 'the name of the pod' },
     label: { short: 'l', value: 'KEY=VALUE', repeatable: true, help: 'an annotation of the pod' },

@@ -20,7 +20,9 @@ import {
 } from '../deploy/deploy-project.ts';
 import { draftOf } from '../deploy/translation.ts';
 import { builderFlag, registryAuthFlag, timeoutFlag, timeoutOf } from '../deploy-flags.ts';
+import { connectDeployedProject } from '../deployed-project.ts';
 import { undeployProject } from '../deploy/undeploy-project.ts';
+import { checkStopTimeout, stopTimeoutFlag } from '../stop-timeout.ts';
 import { unneeded } from '../service-flags.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
@@ -96,9 +98,17 @@ async function undeploy(invocation: Invocation, deletesVolumes: boolean): Promis
   );
   const name = args.text('project-name');
   // With a name, the files are optional, but they may say in which cluster the project is.
-  const project = name === undefined ? projectOf(invocation) : optionalProjectOf(invocation);
-  const objects = await connectProject(invocation, project?.model ?? { name: name! });
-  const inferredFrom = name === undefined ? project : undefined;
+  const { project: inferredFrom, objects } =
+    name === undefined
+      ? await connectDeployedProject(invocation)
+      : {
+          project: undefined,
+          objects: await connectProject(
+            invocation,
+            optionalProjectOf(invocation)?.model ?? { name },
+          ),
+        };
+  await checkStopTimeout(args, objects);
   const { services, claims } = await undeployProject(
     { objects, terminal },
     { deletesVolumes, inferredFrom },
@@ -187,6 +197,8 @@ const down: Command = {
     ...projectFlags,
     volumes: { ...deleteVolumesFlag, short: 'v' },
     'remove-orphans': unneeded(),
+    timeout: stopTimeoutFlag,
+    rmi: { value: 'TYPE', help: 'has no effect: built images are always unloaded' },
   },
   examples: ['skein compose down'],
   run: (invocation) => undeploy(invocation, invocation.args.isSet('volumes') === true),

@@ -9,6 +9,7 @@ import { createDiagnostics } from './diagnostics.ts';
 import { discoverProject, findProjectName, splitList } from './discovery.ts';
 import type { ProjectRequest, ProjectSource } from './discovery.ts';
 import type { Reader } from './files.ts';
+import { withIncludedValues } from './included-values.ts';
 import { foldJobs } from './jobs.ts';
 import { loadProject } from './load.ts';
 import { checkSchema } from './schema.ts';
@@ -42,22 +43,34 @@ export function readProject(
 ): ComposeProject {
   const { directory, environment } = request;
   const home = environment['HOME'] ?? environment['USERPROFILE'];
-  const reader: Reader = { ...createDiagnostics(), directory, home, readFile };
+  const reader: Reader = {
+    ...createDiagnostics(),
+    directory,
+    home,
+    readFile,
+    ...(request.resolvesIncludedSecrets === true && { includedValues: new Map() }),
+  };
   const source = discoverProject(reader, request);
   const name = findProjectName(reader, source, request.projectName);
   const variables = new Map([...source.variables, ['COMPOSE_PROJECT_NAME', name]]);
-  const whole = readWhole(reader, { ...source, variables }, name);
+  const whole = withIncludedValues(
+    reader,
+    readWhole(reader, { ...source, variables }, name),
+    variables,
+  );
 
   const profiles =
     request.profiles.length > 0 ? request.profiles : splitList(variables.get('COMPOSE_PROFILES'));
   const enabled = selectProfiles(whole, profiles, request.services);
   checkServices(enabled, whole, reader);
   const selected = selectServices(enabled, request.services);
-  const active = dropUnusedResources(readServiceFiles(reader, selected, variables));
+  const lenient = { ...reader, ...createDiagnostics() };
+  const active = dropUnusedResources(
+    readServiceFiles(request.ignoresServiceFiles === true ? lenient : reader, selected, variables),
+  );
   reader.throwErrors();
 
   // The env files of the services that the command line leaves out need not exist.
-  const lenient = { ...reader, ...createDiagnostics() };
   const enabledModel =
     selected === enabled ? undefined : modelOf(readServiceFiles(lenient, enabled, variables));
   const model = modelOf(active);
