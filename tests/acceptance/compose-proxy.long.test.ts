@@ -164,6 +164,8 @@ describe('Compose projects side by side', function () {
     assert.match(await inProject('tools', script), /^one\n80 .in/);
     const rebuilt = `skein compose build --build-arg WORD=two >&2; skein compose run -T shell sh -c 'echo "is $WORD"'`;
     assert.match(await inProject('tools', rebuilt), /^is two$/m);
+    const deployed = `skein compose up >&2; skein compose exec -T shell sh -c 'echo "is $WORD"'`;
+    assert.match(await inProject('tools', deployed), /^is two$/m);
   });
 
   it('take the options of a host', async () => {

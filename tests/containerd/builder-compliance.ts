@@ -105,6 +105,15 @@ export function testBuilder(name: string, setup: () => BuilderSetup): void {
     assert.equal(changed.layers.filter((layer) => !first.layers.includes(layer)).length, 1);
   });
 
+  it('gives a variable the value of a changed argument, without a RUN after it', async () => {
+    const { build } = createProject(name, setup());
+    const dockerfile_inline = `${BASE}ARG VERSION\nENV VERSION=$VERSION\n`;
+    for (const VERSION of ['1', '2']) {
+      const { config } = await build({ dockerfile_inline, args: { VERSION } });
+      assert.match(JSON.stringify(config), new RegExp(`"VERSION=${VERSION}"`));
+    }
+  });
+
   it('makes an index of two platforms', async () => {
     const { build } = createProject(name, setup());
     const platforms = ['linux/amd64', 'linux/arm64'];

@@ -26,7 +26,7 @@ export interface BuildCommand {
 
 type Names<T> = Readonly<Record<string, T>>;
 
-interface BuildSection extends ComposeBuild {
+export interface BuildSection extends ComposeBuild {
   readonly labels?: Names<string>;
   readonly no_cache?: boolean;
   readonly pull?: boolean;

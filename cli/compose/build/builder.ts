@@ -5,16 +5,16 @@
 // The manifests are written here, from configuration and layers alone. The digest of an image therefore does not depend
 // on its local name, or on what a builder adds to an export.
 
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { ImageConfig } from '../../../actors/index.ts';
 import { architectureOf } from '../../../actors/index.ts';
 import { captureProgram, runProgram, type ProgramOptions } from '../../../runtime/index.ts';
-import type { ComposeBuild } from '../project.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { buildCommand, isDocker, localName } from './build-command.ts';
 import type { BuildRequest } from './build-command.ts';
+import { isFromScratch, withArgumentLabel } from './dockerfile.ts';
 import {
   blobOf,
   createIndex,
@@ -142,16 +142,6 @@ function emulationHint(platform: string): string {
   return ` This machine is ${own}, so RUN steps for ${platform} need emulation (on Debian: apt install qemu-user-static).`;
 }
 
-function isFromScratch({
-  context,
-  dockerfile = 'Dockerfile',
-  dockerfile_inline,
-}: ComposeBuild): boolean {
-  const path = resolve(context, dockerfile);
-  const text = dockerfile_inline ?? (existsSync(path) ? readFileSync(path, 'utf8') : '');
-  return /^\s*FROM\s+scratch(\s|$)/im.test(text);
-}
-
 /**
  * Checks the architecture of a built image. For `FROM scratch`, Buildah's cache and Docker's legacy builder ignore the
  * platform, so there the configuration is corrected.
@@ -178,7 +168,8 @@ function createBuilder(terminal: Terminal, program: string, backend: BuildBacken
     directory: string,
   ): Promise<PlatformImage> => {
     const { tag } = request;
-    const { args, env, input, files } = buildCommand(backend, request, platform, directory);
+    const labelled = isDocker(backend) ? request : withArgumentLabel(request);
+    const { args, env, input, files } = buildCommand(backend, labelled, platform, directory);
     for (const [path, text] of Object.entries(files)) writeFileSync(path, text, { mode: 0o600 });
     const failure = `${program} failed to build ${tag} for ${platform}.${emulationHint(platform)}`;
     // In the user's folder, Buildah would prefer a Dockerfile there to that of a remote context.

@@ -71,7 +71,8 @@ export const composeBuildCommand: Command = {
       const built = await withResolution({ objects, terminal }, options, (resolution) =>
         buildProject(resolution, wanted, args.text('builder')),
       );
-      await rememberBuilds(objects, built);
+      const hasOwnArguments = args.texts('build-arg').length > 0;
+      await rememberBuilds(objects, built, hasOwnArguments ? { hasOwnArguments } : {});
     });
   }),
 };

@@ -7,6 +7,8 @@ import { readRecords, recordMetadata, writeRecord } from './project-records.ts';
 
 export interface KnownImage extends ServiceImage {
   readonly resolvedAtMs: number;
+  /** For a pending build: it had arguments that the file lacks, so another build would give another image. */
+  readonly hasOwnArguments?: true;
 }
 
 /** By the name in the Compose file. A built image is listed under its own name. */
@@ -48,21 +50,20 @@ export async function rememberImages(objects: ProjectObjects, added: KnownImages
 const PENDING = 'built for ';
 
 /** The images that `compose build` or `run` has built and no deployment has replaced, by the key of the service. */
-export async function readPendingBuilds(
-  objects: ProjectObjects,
-): Promise<ReadonlyMap<string, string>> {
+export async function readPendingBuilds(objects: ProjectObjects): Promise<KnownImages> {
   const entries = [...(await readKnownImages(objects))].filter(([key]) => key.startsWith(PENDING));
-  return new Map(entries.map(([key, { name }]) => [key.slice(PENDING.length), name]));
+  return new Map(entries.map(([key, image]) => [key.slice(PENDING.length), image]));
 }
 
 export function rememberBuilds(
   objects: ProjectObjects,
   built: ReadonlyMap<string, ServiceImage>,
+  facts: Pick<KnownImage, 'hasOwnArguments'> = {},
 ): Promise<void> {
   const resolvedAtMs = objects.client.clock.wallMs();
   return rememberImages(
     objects,
-    new Map([...built].map(([key, { name }]) => [PENDING + key, { name, resolvedAtMs }])),
+    new Map([...built].map(([key, { name }]) => [PENDING + key, { name, resolvedAtMs, ...facts }])),
   );
 }
 

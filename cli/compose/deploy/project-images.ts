@@ -11,6 +11,7 @@ import { lookUpAccounts } from './image-inspection.ts';
 import { resolveImages, type Resolution } from './image-resolution.ts';
 import { buildImages, builtServices, deployedBuilds, isBuiltImage } from './images.ts';
 import {
+  type KnownImages,
   readKnownImages,
   readPendingBuilds,
   rememberImages,
@@ -85,18 +86,29 @@ async function withLogins(objects: ProjectObjects, images: ServiceImages): Promi
   );
 }
 
+/** `builds` has the name of each service's newest built image, whether it is deployed or pending. */
+async function lastBuilds(
+  objects: ProjectObjects,
+  project: ComposeProject,
+): Promise<{ readonly builds: ReadonlyMap<string, string>; readonly pending: KnownImages }> {
+  const [deployed, pending] = await Promise.all([
+    deployedBuilds(objects, project),
+    readPendingBuilds(objects),
+  ]);
+  const names = [...pending].map(([key, { name }]) => [key, name] as const);
+  return { builds: new Map([...deployed, ...names]), pending };
+}
+
 /** The images of the last deployment, build or pull. Builds and pulls nothing. */
 export async function recordedImages(
   objects: ProjectObjects,
   given: ComposeProject,
   prefersBuild: boolean,
 ): Promise<ProjectImages> {
-  const [record, deployed, pending] = await Promise.all([
+  const [record, { builds }] = await Promise.all([
     readKnownImages(objects),
-    deployedBuilds(objects, given),
-    readPendingBuilds(objects),
+    lastBuilds(objects, given),
   ]);
-  const builds = new Map([...deployed, ...pending]);
   const published = pulledFirst(given, builds, prefersBuild).filter((key) =>
     record.has(given.model.services[key]!.image!),
   );
@@ -166,13 +178,19 @@ export async function prepareImages(
   { prefersBuild, builder, translate }: ImageOptions,
 ): Promise<ProjectImages> {
   const { objects, project: given } = resolution;
-  const tried = pulledFirst(given, await deployedBuilds(objects, given), prefersBuild);
+  const { builds, pending } = await lastBuilds(objects, given);
+  const tried = pulledFirst(given, builds, prefersBuild);
   const pulled = await resolveImages(resolution, [...pulledServices(given), ...tried]);
   const project = withoutBuilds(
     given,
     tried.filter((key) => pulled.has(key)),
   );
-  const built = await buildProject(resolution, project, builder);
+  const kept = [...pending].filter(([, { hasOwnArguments }]) => hasOwnArguments && !prefersBuild);
+  const toBuild = withoutBuilds(
+    project,
+    kept.map(([key]) => key),
+  );
+  const built = new Map([...kept, ...(await buildProject(resolution, toBuild, builder))]);
   const current = async (): Promise<ProjectImages> => {
     const record = await readKnownImages(objects);
     const images = Object.entries(project.model.services).flatMap(([key, service]) => {
