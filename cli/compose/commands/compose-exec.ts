@@ -135,7 +135,8 @@ function runOf(invocation: InProject, key: string): OneOffRun {
     command: args.rest,
     environment: [...new Map([...variablesFromFiles(invocation), ...environmentOf(invocation)])],
     workingDir: args.text('workdir'),
-    stdin: tty || args.isSet('interactive') === true,
+    // As under Docker, a detached shell keeps running, because its input stays open.
+    stdin: tty || (args.isSet('interactive') ?? isDetached),
     tty,
     startsDependencies: args.isSet('no-deps') !== true,
     builds: args.isSet('build') === true,

@@ -18,6 +18,15 @@ describe('a script for Docker', () => {
     assert.equal(view().list('Deployment').length, 0);
   });
 
+  it('keeps the input of a detached `run` open', async () => {
+    define({ web: { image: 'web:2' } });
+    await compose('run -d --name open web sh');
+    await compose('run -d --interactive=false --name closed web sh');
+    const stdinOf = (name: string): boolean | undefined =>
+      view().get('Pod', 'shop', name)!.spec!.containers[0]!.stdin;
+    assert.deepEqual([stdinOf('open'), stdinOf('closed')], [true, undefined]);
+  });
+
   it('gives `run` variables from a file', async () => {
     define({ web: { image: 'web:2' } });
     write('more.env', 'A=file\nB="two words"');
