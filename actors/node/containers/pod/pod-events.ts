@@ -318,6 +318,9 @@ function afterStatus(
     if (run.type === 'running' && run.stop?.hasFailedProbe === true) {
       return { ...ended, run: { ...next, hasFailedProbe: true } };
     }
+    if (run.type === 'running' && run.hasFailedPostStart === true) {
+      return { ...ended, run: { ...next, hasFailedPostStart: true } };
+    }
     // The new image has no failures, so it starts without a back-off.
     return run.type === 'running' && run.stop?.isReplaced === true
       ? { ...ended, run: { ...next, isPast: true }, backoffMs: 0 }

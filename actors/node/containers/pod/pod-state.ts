@@ -120,6 +120,8 @@ export type ContainerRun =
       readonly isPast?: boolean;
       /** The container was stopped because it failed a probe, so even exit code 0 does not mean that its work is done. */
       readonly hasFailedProbe?: boolean;
+      /** Likewise, for its postStart hook. */
+      readonly hasFailedPostStart?: boolean;
     };
 
 export interface ContainerLifecycle {

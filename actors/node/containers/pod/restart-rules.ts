@@ -64,6 +64,7 @@ export const staysExited = (pod: Stored<'Pod'>, { role, run }: ContainerLifecycl
   run.isPast !== true &&
   run.exit.reason === 'Completed' &&
   !hasFailedProbe(run) &&
+  run.hasFailedPostStart !== true &&
   mayComplete(pod, run.exit.finishedAtMs - run.exit.startedAtMs);
 
 /** The time until the pod has completed; undefined if one of its containers runs, or will run again. */

@@ -47,6 +47,20 @@ describe('a pod that may complete', () => {
     assert.deepEqual(state(), RESTARTED);
   });
 
+  it('has not completed if it was stopped for a failed postStart hook', () => {
+    const lifecycle = { postStart: { exec: { command: ['absent'] } } };
+    scripted = scriptedPod(
+      { restartPolicy: 'Always', containers: [{ name: 'main', image: 'i', lifecycle }] },
+      { main: { failsHooks: true, stopsWith: 0 } },
+    );
+    scripted.change(({ metadata }) =>
+      Object.assign(metadata, { annotations: { [MAY_COMPLETE]: 'true' } }),
+    );
+    scripted.pass(120_000);
+    assert.equal(isPodCompleted(scripted.pod()), false);
+    assert.ok(scripted.pod().status!.containerStatuses![0]!.restartCount >= 3);
+  });
+
   it('is restarted after exit code 0 without the annotation', () => {
     scripted.change(({ metadata }) => Object.assign(metadata, { annotations: {} }));
     scripted.crash('main', 0);

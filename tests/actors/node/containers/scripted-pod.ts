@@ -29,6 +29,7 @@ export interface Script {
   /** Its image is here without a pull. */
   readonly isHeld?: boolean;
   readonly isUnready?: boolean;
+  readonly failsHooks?: boolean;
   /** Its postStart or preStop hook or its start never ends. */
   readonly hangs?: 'hook' | 'preStop' | 'start';
 }
@@ -125,7 +126,13 @@ export function scriptedPod(
       case 'run-hook':
         return script.hangs === 'hook' || script.hangs === action.kind
           ? []
-          : [{ ...action, type: 'hook-ended', problem: undefined }];
+          : [
+              {
+                ...action,
+                type: 'hook-ended',
+                problem: script.failsHooks ? 'exit 127' : undefined,
+              },
+            ];
       case 'probe': {
         const isSuccess = !(script.isUnready === true && action.kind !== 'liveness');
         return [{ ...action, type: 'probed', outcome: isSuccess ? undefined : 'no' }];
