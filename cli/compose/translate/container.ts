@@ -163,8 +163,6 @@ export function containerOf(context: ServiceContext): {
   // An empty entrypoint clears that of the image.
   const isCleared = entrypoint?.every((word) => word === '') === true;
   if (isCleared && !command?.length) context.error(['entrypoint'], 'is empty: add a `command`');
-  if (command?.length === 0 && !entrypoint?.length)
-    context.error(['command'], "is empty: set `entrypoint` to drop the image's command");
   const container = compact<Container>({
     name,
     image: images.get(key)?.name ?? service.image ?? `${project.model.name}-${name}`,
