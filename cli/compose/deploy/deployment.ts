@@ -17,6 +17,7 @@ import { rerunServices } from './reruns.ts';
 import { rollOut } from './rollout.ts';
 import type { Rollout } from './rollout-state.ts';
 import { recordVersion, type VersionOrigin } from './versions.ts';
+import { warnOfSwitchedVolumes } from './volume-changes.ts';
 import { manifestsOf, objectsOfService } from '../translate/translate.ts';
 
 /** A user whose role is bound in the namespace may not read the Namespace itself. */
@@ -63,6 +64,7 @@ export async function showPlan(
     terminal.err(
       `The file no longer has ${claimText(claim)}. It stays until you deploy with --delete-volumes.\n`,
     );
+  warnOfSwitchedVolumes(app, plan, terminal);
   checkRestrictions(plan, app, terminal);
   await checkHosts(objects, app);
   await checkPorts(objects, app, plan);

@@ -3,11 +3,13 @@
 import type { KubeObject } from '../translate/context.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { rolloutProgress, type RolledKind } from '../../workloads/rollout/rollout-progress.ts';
-import { namespaceOfImage } from '../../../actors/index.ts';
+import { isPodCompleted, namespaceOfImage } from '../../../actors/index.ts';
 import { hasCondition } from '../../client/common-fields.ts';
 
 /** The third restart comes after 30 s, which lets a program outlast the start of its database. */
 const RESTARTS_LIMIT = 3;
+/** A container that keeps crashing is ready for a moment after each start. */
+const STABLE_MS = 5_000;
 /** A pod that fits nowhere may be waiting for its volume, or for old pods to end. */
 const UNSCHEDULABLE_TIMEOUT_MS = 30_000;
 /** Another zone learns of a built image a moment after the workload, and its machines then pull again. */
@@ -29,6 +31,10 @@ export const hasRolledOut = ({ status }: KubeObject): boolean =>
 
 const isRunning = ({ status }: Pod): boolean =>
   status?.containerStatuses?.[0]?.state?.running !== undefined;
+const runsAfterCrash = (pod: Pod): boolean =>
+  !isPodCompleted(pod) &&
+  pod.status?.phase === 'Running' &&
+  (pod.status?.containerStatuses?.[0]?.lastState?.terminated?.exitCode ?? 0) !== 0;
 const isUnschedulable = ({ status }: Pod): boolean =>
   status?.conditions?.some(({ reason }) => reason === 'Unschedulable') === true;
 
@@ -45,6 +51,8 @@ export interface Observation {
   /** Until they are, the service may fail for lack of them. */
   readonly areDependenciesReady: boolean;
   readonly readyTimeoutMs: number;
+  /** This deployment has started them. */
+  readonly arePodsNew?: boolean;
 }
 
 export function podFailure({ status }: Pod, areDependenciesReady = true): string | undefined {
@@ -70,7 +78,9 @@ export function isComplete(workload: KubeObject): boolean {
 
 export function assessProgress(observation: Observation): Progress {
   const { workload, pods, stateAgeMs, areDependenciesReady, readyTimeoutMs } = observation;
-  if (isComplete(workload)) return { state: 'ready' };
+  const mayCrashAgain =
+    observation.arePodsNew === true && stateAgeMs < STABLE_MS && pods.some(runsAfterCrash);
+  if (isComplete(workload)) return { state: mayCrashAgain ? 'started' : 'ready' };
   if (hasFailed(workload)) return { state: 'failed', reason: 'it exited with an error' };
   const live = pods.filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
   const unready = live.filter((pod) => !hasCondition(pod, 'Ready'));

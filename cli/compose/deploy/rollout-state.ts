@@ -15,3 +15,11 @@ export interface Rollout extends ProjectContext {
 
 /** The services whose workloads are applied, by name. */
 export type Tracked = Map<string, { progress: Progress; milestone: string; sinceMs: number }>;
+
+/** Compose carries on without a service that others depend on only with `required: false`. */
+export function isOptional({ services }: Application, name: string): boolean {
+  const uses = services.flatMap(({ dependencies }) =>
+    dependencies.filter((one) => one.name === name),
+  );
+  return uses.length > 0 && uses.every(({ isRequired }) => !isRequired);
+}

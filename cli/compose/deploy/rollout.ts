@@ -4,11 +4,12 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { listFindings } from '../../client/findings.ts';
 import { findingText } from '../../output/finding-text.ts';
 import { refused } from '../../shell/failure.ts';
-import type { Application, AppService, KubeObject } from '../translate/context.ts';
+import type { AppService, KubeObject } from '../translate/context.ts';
 import { REVISION_LABEL, SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import { revisionOf } from '../translate/pod-template.ts';
-import { restrictionsOf } from '../translate/ingresses.ts';
+import { urlsOfIngress } from '../translate/ingresses.ts';
+import { routesInSafeOrder, tighteningRoutes } from './route-order.ts';
 import { giveUpGuess, guessRemedy, isDisproved, isOnlyGuessed } from './guesses.ts';
 import { pullImages } from './image-pulls.ts';
 import { checkPlacement } from './placement-check.ts';
@@ -33,7 +34,7 @@ import {
 } from './volume-handover.ts';
 import { waitFor, withDeadline } from '../../client/waiting.ts';
 import { rollBack, rollbackText } from './failed-rollout.ts';
-import type { Rollout, Tracked } from './rollout-state.ts';
+import { isOptional, type Rollout, type Tracked } from './rollout-state.ts';
 
 /** After this long, a wait for a task that may never end says so. */
 const QUIET_WAIT_MS = 30_000;
@@ -109,19 +110,12 @@ async function observe(rollout: Rollout, service: AppService, tracked: Tracked):
     stateAgeMs,
     areDependenciesReady,
     readyTimeoutMs,
+    arePodsNew: isChanged(rollout.plan, wanted) || rollout.reruns.has(name),
   });
   if (lost !== undefined && own.progress.state !== 'ready')
     rollout.terminal.err(
       `Waiting for ${service.key}: machine ${lost.spec!.nodeName} is unreachable.\n`,
     );
-}
-
-/** Compose carries on without a service that others depend on only with `required: false`. */
-function isOptional({ services }: Application, name: string): boolean {
-  const uses = services.flatMap(({ dependencies }) =>
-    dependencies.filter((one) => one.name === name),
-  );
-  return uses.length > 0 && uses.every(({ isRequired }) => !isRequired);
 }
 
 interface Failure {
@@ -282,12 +276,6 @@ async function prepare(rollout: Rollout, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** An open route would serve the requests of a protected one that does not exist yet. */
-const routesInSafeOrder = ({ services }: Application): readonly KubeObject[] =>
-  services
-    .flatMap(({ routes }) => routes)
-    .toSorted((a, b) => restrictionsOf(b).length - restrictionsOf(a).length);
-
 async function replaceServices(rollout: Rollout, signal: AbortSignal): Promise<void> {
   const { app, terminal } = rollout;
   // Every name resolves before the first pod starts.
@@ -295,6 +283,8 @@ async function replaceServices(rollout: Rollout, signal: AbortSignal): Promise<v
     rollout,
     app.services.flatMap(({ prerequisites }) => prerequisites),
   );
+  const tightening = tighteningRoutes(app, rollout.plan);
+  await applyChanged(rollout, tightening);
   for (const { from, to } of handoversOf(rollout.plan.live, app)) {
     await endWorkload(rollout.objects, from, signal).catch((error: unknown) => {
       if (!signal.aborted) throw error;
@@ -306,14 +296,19 @@ async function replaceServices(rollout: Rollout, signal: AbortSignal): Promise<v
   const tracked: Tracked = new Map();
   const failure = await runServices(rollout, tracked, signal);
   if (failure === undefined || failure.isEarlier === true)
-    await applyChanged(rollout, routesInSafeOrder(app));
+    await applyChanged(
+      rollout,
+      routesInSafeOrder(app).filter((route) => !tightening.includes(route)),
+    );
   if (failure === undefined) return;
   const { service, reason, isEarlier } = failure;
   terminal.err(await diagnosisOf(rollout, service));
   const outcome = isEarlier
     ? ' It is unchanged, and was down before. The other services are deployed.'
     : await rollbackText(rollout, await rollBack(rollout, tracked));
-  throw refused(`${service.key} failed: ${reason}.${outcome}`);
+  const urls = isEarlier ? [] : tightening.flatMap(urlsOfIngress);
+  const kept = urls.length === 0 ? '' : ` The new protection of ${urls.join(', ')} stays.`;
+  throw refused(`${service.key} failed: ${reason}.${outcome}${kept}`);
 }
 
 /** Throws if a service fails, after printing its diagnosis and rolling back. */

@@ -12,7 +12,7 @@ import { SERVICE_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import { claimText, isChanged } from './plan.ts';
 import { hasFailed, isComplete } from './progress.ts';
-import type { Rollout } from './rollout-state.ts';
+import { isOptional, type Rollout } from './rollout-state.ts';
 import { NOT_SERVED, restrictionsOf, urlsOfIngress } from '../translate/ingresses.ts';
 import { templateOf } from '../translate/pod-template.ts';
 import { servicePortUrls } from '../../output/route-urls.ts';
@@ -80,6 +80,16 @@ export function crashWarning(key: string, pods: readonly Pod[], nowMs: number): 
   );
 }
 
+/** A container that exits at once may have been ready for a moment, which has ended the wait for it. */
+export const isDownAfterCrash = (workload: KubeObject, pods: readonly Pod[]): boolean =>
+  workload.kind !== 'Job' &&
+  /^0\/[1-9]/.test(stateText(workload)) &&
+  pods.some(({ metadata, status }) => {
+    const { state, lastState } = status?.containerStatuses?.[0] ?? {};
+    const { exitCode = 0 } = state?.terminated ?? lastState?.terminated ?? {};
+    return exitCode !== 0 && metadata?.deletionTimestamp === undefined;
+  });
+
 /** Waits for the certificates of a new Ingress, if the cluster orders any. Returns a warning if one is missing. */
 async function certificateWarning(
   rollout: Rollout,
@@ -122,7 +132,11 @@ async function rowOf(
   rollout: Rollout,
   service: AppService,
   routes: readonly KubeObject[],
-): Promise<{ readonly result: ServiceResult; readonly row: readonly string[] }> {
+): Promise<{
+  readonly result: ServiceResult;
+  readonly row: readonly string[];
+  readonly isDown: boolean;
+}> {
   const { key, workload, claims } = service;
   const volumes = [...new Set(claims.map(({ claim }) => `PersistentVolumeClaim/${claim}`))].flatMap(
     (id) => rollout.app.claims.find((one) => idOf(one) === id) ?? rollout.plan.live.get(id) ?? [],
@@ -151,6 +165,11 @@ async function rowOf(
   };
   return {
     result,
+    isDown:
+      live !== undefined &&
+      isChanged(rollout.plan, workload) &&
+      !isOptional(rollout.app, service.name) &&
+      isDownAfterCrash(live, pods),
     row: [key, state, [...shown, ...schedules, ...volumes.map(claimText)].join('   ')],
   };
 }
@@ -171,7 +190,7 @@ async function isAnswered(rollout: Rollout, route: KubeObject): Promise<boolean>
   );
 }
 
-/** Throws if a route is not served, because another object has its port or its host name, for example. */
+/** Throws if a changed service is down again, or if a route is not served, as when another object has its port. */
 export async function printSummary(rollout: Rollout): Promise<readonly ServiceResult[]> {
   const { objects, app, terminal } = rollout;
   const wanted = app.services
@@ -203,5 +222,10 @@ export async function printSummary(rollout: Rollout): Promise<readonly ServiceRe
   }
   if (unserved.length > 0)
     throw refused(`The services run, but no machine serves ${unserved.map(idOf).join(', ')}.`);
+  const down = rows.find(({ isDown }) => isDown)?.result.name;
+  if (down !== undefined)
+    throw refused(
+      `${down} has crashed after its start: \`skein compose logs ${down}\` may say why, and \`skein compose rollback\` returns to an earlier version.`,
+    );
   return rows.map(({ result }) => result);
 }

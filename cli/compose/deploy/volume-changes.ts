@@ -59,38 +59,59 @@ export interface ReplacedVolume extends Mount {
 }
 
 /** A service may be renamed together with its volume, so the mounts of services that are gone count too. */
-export function replacedVolumes(
+function changedMounts(
   app: Application,
   { live }: Pick<Plan, 'live'>,
+  before: readonly Mount[],
 ): readonly ReplacedVolume[] {
-  const deployed = [...live.values()];
-  const before = [
-    ...deployed.filter(isWorkload).flatMap(mountsOf),
-    ...deployed.filter(isClaim).flatMap(notedMounts),
-  ];
   const after = app.services.flatMap(({ workload }) => mountsOf(workload));
   const remains = (service: string): boolean =>
     app.inactiveServices.includes(service) || app.services.some(({ name }) => name === service);
   const exists = (claim: string): boolean => live.has(`PersistentVolumeClaim/${claim}`);
+  return after.flatMap((mount) => {
+    const former = before.find(
+      ({ service, path, claim }) =>
+        path === mount.path &&
+        exists(claim) &&
+        (service === mount.service || !remains(service)) &&
+        !after.some(
+          (one) => one.claim === claim && (one.service === mount.service || !remains(service)),
+        ),
+    );
+    return former === undefined ? [] : { ...mount, former: former.claim };
+  });
+}
+
+/** The mounts that would get a new, empty volume. */
+export function replacedVolumes(
+  app: Application,
+  plan: Pick<Plan, 'live'>,
+): readonly ReplacedVolume[] {
+  const deployed = [...plan.live.values()];
+  const before = [
+    ...deployed.filter(isWorkload).flatMap(mountsOf),
+    ...deployed.filter(isClaim).flatMap(notedMounts),
+  ];
   const isNew = (claim: string): boolean =>
-    app.claims.some((one) => one.metadata.name === claim && !live.has(idOf(one))) &&
+    app.claims.some((one) => one.metadata.name === claim && !plan.live.has(idOf(one))) &&
     !app.folders?.some(
       (folder) => folder.claim.metadata.name === claim && folder.fingerprint !== '',
     );
-  return after
-    .filter(({ claim }) => isNew(claim))
-    .flatMap((mount) => {
-      const former = before.find(
-        ({ service, path, claim }) =>
-          path === mount.path &&
-          exists(claim) &&
-          (service === mount.service || !remains(service)) &&
-          !after.some(
-            (one) => one.claim === claim && (one.service === mount.service || !remains(service)),
-          ),
+  return changedMounts(app, plan, before).filter(({ claim }) => isNew(claim));
+}
+
+/** A change to a volume that exists is often meant, as after a restore. After a rollback it may repeat a mistake. */
+export function warnOfSwitchedVolumes(
+  app: Application,
+  plan: Pick<Plan, 'live'>,
+  terminal: Terminal,
+): void {
+  const before = [...plan.live.values()].filter(isWorkload).flatMap(mountsOf);
+  for (const { service, path, claim, former } of changedMounts(app, plan, before))
+    if (plan.live.has(`PersistentVolumeClaim/${claim}`))
+      terminal.err(
+        `Warning: ${service} gets the existing volume ${claim} at ${path}. Its present data stays in volume ${former}.\n`,
       );
-      return former === undefined ? [] : { ...mount, former: former.claim };
-    });
 }
 
 /** Asks at a terminal, and otherwise refuses. */

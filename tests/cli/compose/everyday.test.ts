@@ -32,6 +32,12 @@ describe('the owner of a Compose project', () => {
     assert.match(podOf('db')!.containers[0]!.image!, /^db:1@/);
   });
 
+  it("gets the image's command for an empty one, as under Docker", async () => {
+    define({ web: { image: 'web:2', command: '${UNSET:-}' } });
+    await compose('up');
+    assert.equal(podOf('web')!.containers[0]!.args, undefined);
+  });
+
   it('sees commits and images, and goes further back with each rollback', async () => {
     const git = (...args: readonly string[]): string =>
       execFileSync('git', ['-c', 'user.name=a', '-c', 'user.email=a@a.test', ...args], {
@@ -90,6 +96,11 @@ describe('the owner of a Compose project', () => {
     await isRefused();
     await compose('up --empty-volumes');
     assert.equal(view().list('PersistentVolumeClaim').length, 2);
+    withVolume('db', 'data');
+    assert.match(
+      (await compose('up')).err,
+      /gets the existing volume data .* stays in volume other/,
+    );
   });
 
   it("gets each included project's secret from its own env file, and never sees it printed", async () => {

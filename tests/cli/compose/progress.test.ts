@@ -2,7 +2,11 @@
 
 import assert from 'node:assert/strict';
 import type { ContainerStatus, Pod } from 'kubernetes-types/core/v1.d.ts';
-import { completionWarning, crashWarning } from '../../../cli/compose/deploy/summary.ts';
+import {
+  completionWarning,
+  crashWarning,
+  isDownAfterCrash,
+} from '../../../cli/compose/deploy/summary.ts';
 import { assessProgress, type Observation } from '../../../cli/compose/deploy/progress.ts';
 
 const workloadOf = (kind: string, status: Record<string, unknown>): Observation['workload'] => ({
@@ -33,6 +37,28 @@ describe('the progress of a service', () => {
     const status = { replicas: 1, updatedReplicas: 1, availableReplicas: 1, conditions };
     assert.equal(stateOf({}), 'pending');
     assert.equal(stateOf({ workload: workloadOf('Deployment', status) }), 'ready');
+  });
+
+  it('is not ready in the moment between two crashes of a new pod', () => {
+    const workload = workloadOf('Deployment', {
+      replicas: 1,
+      updatedReplicas: 1,
+      availableReplicas: 1,
+    });
+    const lastState = { terminated: { exitCode: 1 } };
+    const pods = [podOf({ restartCount: 1, state: { running: {} }, lastState })];
+    assert.equal(stateOf({ workload, pods, arePodsNew: true, stateAgeMs: 1_000 }), 'started');
+    assert.equal(stateOf({ workload, pods, arePodsNew: true, stateAgeMs: 5_000 }), 'ready');
+    assert.equal(stateOf({ workload, pods, stateAgeMs: 0 }), 'ready');
+  });
+
+  it('is down if it has crashed after such a moment', () => {
+    const crashed = [podOf({ state: { terminated: { exitCode: 1 } } })];
+    const withReady = (readyReplicas: number): Observation['workload'] =>
+      workloadOf('Deployment', { readyReplicas });
+    assert.equal(isDownAfterCrash(withReady(0), crashed), true);
+    assert.equal(isDownAfterCrash(withReady(1), crashed), false);
+    assert.equal(isDownAfterCrash(withReady(0), [podOf({ state: { running: {} } })]), false);
   });
 
   it('fails for crashes and for a missing health only once its dependencies are ready', () => {

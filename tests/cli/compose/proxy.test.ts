@@ -272,6 +272,24 @@ describe("Traefik's labels", () => {
     assert.equal(answerTo(projectWith({ proxy, web: web({}) }), 'a.test/'), 'not found');
   });
 
+  it('warn of a password that an open router with a longer rule hides', () => {
+    const warningsWith = (more: Record<string, string>): string => {
+      const labels = prefixed({
+        'routers.web.rule': 'Host(`blog.test`) || Host(`www.blog.test`)',
+        'routers.admin.rule': 'Host(`blog.test`) && PathPrefix(`/admin`)',
+        'routers.admin.middlewares': 'auth',
+        'middlewares.auth.basicauth.users': USER,
+        ...more,
+      });
+      return projectWith({
+        proxy: TRAEFIK,
+        web: { image: 'web', expose: [80], labels },
+      }).warnings.join();
+    };
+    assert.match(warningsWith({}), /does not protect http:..blog.test.admin.*higher priority/);
+    assert.equal(warningsWith({ 'routers.admin.priority': '100' }), '');
+  });
+
   it('never leave a request open that Traefik would protect, whatever the routers are', () => {
     const paths = ['/', '/a', '/a/', '/ab', '/a/b', '/a.b', '/a/b/c'];
     const router = fc.record({

@@ -159,3 +159,27 @@ describe('a URL that would lose its protection', () => {
     assert.deepEqual([code, /would lose the protection/.test(err)], [1, true], err);
   });
 });
+
+describe('a password that is added to a served host', () => {
+  const { define, attempt, view } = useComposeProject();
+
+  it('takes effect before the new version starts', async () => {
+    const deploy = async (version: string, options: object): Promise<void> => {
+      define({
+        web: { ...IDLE, command: version, 'x-skein': { host: 'a.test', port: 80, ...options } },
+      });
+      const interruption = new AbortController();
+      const stop = view().watch(['Ingress', 'Deployment'], ({ key }) => {
+        written.push(key.kind);
+        if (new Set(written).size === 2) interruption.abort();
+      });
+      await attempt('up', { interrupted: interruption.signal });
+      stop();
+    };
+    const written: string[] = [];
+    await deploy('one', {});
+    assert.equal(written.splice(0)[0], 'Deployment');
+    await deploy('two', { password: 'ann:secret' });
+    assert.deepEqual(written.slice(0, 2), ['Ingress', 'Deployment']);
+  });
+});

@@ -82,6 +82,19 @@ function reachable(all: readonly ProxyRoute[]): readonly ProxyRoute[] {
   return answering.filter((route) => visible.has(route));
 }
 
+/** Traefik prefers the longer rule, so `Host(a) || Host(b)` may take the requests of a protected path. */
+function reportHiddenProtections(read: readonly ProxyRoute[], warn: Reporter['warn']): void {
+  const visible = reachable(read);
+  for (const hidden of read.filter((route) => isGuarded(route) && !visible.includes(route))) {
+    const covering = visible.filter((route) => covers(route, hidden) && route.tls === hidden.tls);
+    if (covering.length > 0 && !covering.some(isGuarded))
+      warn(
+        hidden.at,
+        `does not protect ${routeUrl(hidden)}: as under the proxy, the open route ${routeUrl(covering[0]!)} comes first. Give the protected one a higher priority`,
+      );
+  }
+}
+
 /** A closed route stays as a refusal, because a wider route would otherwise serve its requests. */
 function settle(
   { project }: TranslationInput,
@@ -92,6 +105,7 @@ function settle(
     key !== undefined &&
     Object.hasOwn(project.enabled.services, key) &&
     proxyKindOf(project.enabled.services[key]!) === undefined;
+  reportHiddenProtections(read, warn);
   const routes = reachable(read).map((route) => ({
     ...route,
     closed: route.closed ?? untranslatableText(route),
