@@ -1,6 +1,6 @@
 // The flags and arguments with which the `skein compose` commands select services of the project in this folder.
 
-import { connectDeployedProject, type ConnectedProject } from './deployed-project.ts';
+import { connectDeployedProject, type ConnectedProject } from './deployed-project-flags.ts';
 import type { ProjectObjects } from './deploy/project-objects.ts';
 import { connectProject, projectFlags, projectOf } from './project-flags.ts';
 import type { ComposeProject } from './project.ts';

@@ -12,7 +12,7 @@ import {
   upload,
   type ContainerPath,
 } from '../../workloads/file-copy.ts';
-import { connectDeployedProject } from '../deployed-project.ts';
+import { connectDeployedProject } from '../deployed-project-flags.ts';
 import { selectionFlags } from '../service-flags.ts';
 import { runningPods } from '../service-pods.ts';
 

@@ -20,7 +20,7 @@ import {
 } from '../deploy/deploy-project.ts';
 import { draftOf } from '../deploy/translation.ts';
 import { builderFlag, registryAuthFlag, timeoutFlag, timeoutOf } from '../deploy-flags.ts';
-import { connectDeployedProject } from '../deployed-project.ts';
+import { connectDeployedProject } from '../deployed-project-flags.ts';
 import { undeployProject } from '../deploy/undeploy-project.ts';
 import { checkStopTimeout, stopTimeoutFlag } from '../stop-timeout.ts';
 import { unneeded } from '../service-flags.ts';
