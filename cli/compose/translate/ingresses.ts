@@ -4,7 +4,7 @@ import type { HTTPIngressPath, Ingress, IngressBackend } from 'kubernetes-types/
 import type { KubeObject, ServiceContext } from './context.ts';
 import { compact, hashOf, metadataOf, objectName } from './names.ts';
 import { declaredPorts, MAIN_PORT } from './ports.ts';
-import type { Route } from './route.ts';
+import type { BackendScheme, Route } from './route.ts';
 
 const NGINX = 'nginx.ingress.kubernetes.io/';
 const EVERYONE = '0.0.0.0/0,::/0';
@@ -12,6 +12,12 @@ const EVERYONE = '0.0.0.0/0,::/0';
 const ANY_REST = '/?(.*)';
 /** An Ingress with TLS passthrough needs a path, and the one for plain HTTP has all others. */
 const PASSTHROUGH_PATH = '/.skein-tls-passthrough';
+
+const BACKEND_PROTOCOLS: Readonly<Record<BackendScheme, string | undefined>> = {
+  http: undefined,
+  https: 'HTTPS',
+  h2c: 'GRPC',
+};
 
 const HEADER_NAME = /^[\w-]+$/;
 /** The proxy would read these characters as a variable, or as the end of a directive. */
@@ -107,7 +113,8 @@ function annotationsOf(context: ServiceContext, route: Route): Annotations {
       rewrite === '/' && PLAIN_TEXT.test(route.path)
         ? route.path.replace(/\/$/, '') || undefined
         : undefined,
-    'backend-protocol': route.isHttpsBackend ? 'HTTPS' : undefined,
+    'backend-protocol': BACKEND_PROTOCOLS[route.scheme ?? 'http'],
+    affinity: route.isSticky === true ? 'cookie' : undefined,
     'proxy-read-timeout': timeoutSeconds,
     'proxy-send-timeout': timeoutSeconds,
     'proxy-body-size': route.bodyLimitBytes,

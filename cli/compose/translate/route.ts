@@ -2,6 +2,12 @@
 
 import type { KeyPath } from '../project.ts';
 
+const BACKEND_SCHEMES = ['http', 'https', 'h2c'] as const;
+export type BackendScheme = (typeof BACKEND_SCHEMES)[number];
+
+export const parseBackendScheme = (text = 'http'): BackendScheme | undefined =>
+  BACKEND_SCHEMES.find((scheme) => scheme === text);
+
 export interface Route {
   readonly host: string;
   readonly path: string;
@@ -10,7 +16,10 @@ export interface Route {
   readonly tls: boolean;
   /** Default: the service's main port. */
   readonly port?: number | undefined;
-  readonly isHttpsBackend?: boolean | undefined;
+  /** How the proxy talks to the service. `h2c` is HTTP/2 without TLS. Default: `http`. */
+  readonly scheme?: BackendScheme | undefined;
+  /** A cookie keeps each visitor with one replica. */
+  readonly isSticky?: boolean;
   /** Why the route refuses all requests. */
   readonly closed?: string | undefined;
   /** The route does nothing but send its requests to HTTPS. */
@@ -40,6 +49,8 @@ export interface ProxyRoute extends Route {
   readonly at: KeyPath;
   /** Of two routes that match a request, the higher one gets it. */
   readonly priority: number;
+  /** Under the proxy, a client outside `allow` is not refused, but goes on to the next route. */
+  readonly matchesByAddress?: boolean;
 }
 
 export type HandedRoute = ProxyRoute & { readonly service: string };

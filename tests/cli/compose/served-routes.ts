@@ -17,6 +17,7 @@ const WORDS: Readonly<Record<string, (value: string) => string>> = {
   'proxy-read-timeout': (value) => `timeout ${value}`,
   'proxy-body-size': (value) => `body ${value}`,
   'limit-rpm': (value) => `rpm ${value}`,
+  affinity: () => 'sticky',
   'backend-protocol': (value) => value,
 };
 

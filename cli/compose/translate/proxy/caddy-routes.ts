@@ -3,7 +3,7 @@
 // `caddy` names a site, and `caddy.DIRECTIVE.OPTION` is a line inside it. Sites with the same address are merged.
 
 import type { KeyPath } from '../../project.ts';
-import type { Route, ProxyRoute } from '../route.ts';
+import { parseBackendScheme, type Route, type ProxyRoute } from '../route.ts';
 import {
   isPublicWebPort,
   PRIVATE_RANGES,
@@ -24,6 +24,8 @@ interface Directive {
 
 const WITHOUT_NEED = new Set(['encode', 'log', 'tls', 'push']);
 const BLOCKS = new Set(['handle', 'handle_path', 'route']);
+const OWN_UPSTREAM = /^\{\{ *upstreams *(?<scheme>https?|h2c)? *(?<port>\d+)? *\}\}$/;
+const NAMED_UPSTREAM = /^(?:(?<scheme>\w+):\/\/)?(?<service>[\w-]+):(?<port>\d+)$/;
 const SIZE_UNITS: Readonly<Record<string, number>> = {
   '': 1,
   kb: 1e3,
@@ -118,6 +120,17 @@ function withDirective(route: Route, directive: Directive, all: readonly Directi
   return name === 'request_body' && bodyLimitBytes > 0 ? { ...route, bodyLimitBytes } : closed;
 }
 
+/** The protocol that the `transport` of a `reverse_proxy` asks for, if any. Each of its TLS options turns TLS on. */
+function transportSchemeOf(options: readonly Directive[]): string | undefined {
+  const { words: [module = 'http'] = [], children = [] } =
+    options.find(({ name }) => name === 'transport') ?? {};
+  if (module !== 'http') return module;
+  if (children.some(({ name }) => name.startsWith('tls'))) return 'https';
+  return children.some(({ name, words }) => name === 'versions' && words.includes('h2c'))
+    ? 'h2c'
+    : undefined;
+}
+
 function answerOf(
   route: Route,
   { name, children, service }: Directive,
@@ -138,27 +151,24 @@ function answerOf(
         : { redirect }),
     };
   }
-  const [, scheme, port] =
-    /^\{\{ *upstreams *(https?)? *(\d+)? *\}\}$/.exec(words.join(' ')) ??
-    /^(?:(https?):\/\/)?[\w-]+:(\d+)$/.exec(words.join(' ')) ??
-    [];
-  const named = /^(?:https?:\/\/)?([\w-]+):\d+$/.exec(words[0] ?? '')?.[1];
-  const isUnderstood =
-    (named !== undefined || /upstreams/.test(words[0] ?? '')) && words.length === 1;
+  const upstream = words.join(' ');
+  const parts = (OWN_UPSTREAM.exec(upstream) ?? NAMED_UPSTREAM.exec(upstream))?.groups;
+  const scheme = parseBackendScheme(transportSchemeOf(children) ?? parts?.['scheme']);
   const option = children.find(
     (child) => !/^(transport|flush_interval|lb_|health_)/.test(child.name),
   );
-  const closed =
-    isUnderstood && option === undefined
-      ? route.closed
-      : `its reverse_proxy ${option?.name ?? words.join(' ')} cannot be translated`;
-  const isHttpsBackend = scheme === 'https';
+  const isUnderstood = parts !== undefined && scheme !== undefined && option === undefined;
   return {
     ...route,
-    closed,
-    service: named ?? service,
-    port: Number(port) || (isHttpsBackend ? 443 : 80),
-    isHttpsBackend,
+    closed: isUnderstood
+      ? route.closed
+      : `its reverse_proxy ${option?.name ?? upstream} cannot be translated`,
+    service: parts?.['service'] ?? service,
+    port: Number(parts?.['port']) || (scheme === 'https' ? 443 : 80),
+    scheme,
+    isSticky: children.some(
+      (child) => child.name === 'lb_policy' && /cookie|ip_hash/.test(child.words[0] ?? ''),
+    ),
   };
 }
 
@@ -220,17 +230,18 @@ export function caddyRoutes(input: ProxyInput): readonly ProxyRoute[] {
     );
   return [...new Set(sites.map(({ address }) => address.toLowerCase()))].flatMap((address) => {
     const blocks = sites.filter((site) => site.address.toLowerCase() === address);
-    const [, scheme, host = address, port] =
-      /^(?:(https?):\/\/)?([^:/]*)(?::(\d+))?$/.exec(address) ?? [];
+    const [, scheme, host = address, port, path = '/'] =
+      /^(?:(https?):\/\/)?([^:/]*)(?::(\d+))?(?:(\/[^*]*).*)?$/.exec(address) ?? [];
     const tls = scheme !== 'http' && port !== '80';
     const closed = [
       !isPublicWebPort(input, Number(port ?? (tls ? 443 : 80))) &&
         'the proxy does not publish it as port 80 or 443 of all addresses',
+      path !== '/' && 'its address has a path: use `handle` for that',
       (base === 'unknown' || base.some(({ text }) => text.includes(host))) &&
         `the proxy's file ${basePath} may protect it`,
     ].find((text) => text !== false);
     return routesOfBlock(
-      { host, path: '/', match: 'prefix', tls, closed },
+      { host, path, match: 'prefix', tls, closed },
       blocks.flatMap(({ children }) => children),
     );
   });

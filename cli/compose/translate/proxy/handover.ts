@@ -95,6 +95,24 @@ function reportHiddenProtections(read: readonly ProxyRoute[], warn: Reporter['wa
   }
 }
 
+/** An Ingress cannot choose a route by the client's address. */
+function reportAddressMatches(read: readonly ProxyRoute[], warn: Reporter['warn']): void {
+  for (const route of reachable(read).filter(({ matchesByAddress }) => matchesByAddress)) {
+    const hasNext = read.some(
+      (other) =>
+        String(other.at) !== String(route.at) &&
+        other.tls === route.tls &&
+        (covers(other, route) || covers(route, other)) &&
+        other.priority <= route.priority,
+    );
+    if (hasNext)
+      warn(
+        route.at,
+        `refuses other addresses at ${routeUrl(route)}, which the proxy passes to its next router: to serve them, remove this router`,
+      );
+  }
+}
+
 /** A closed route stays as a refusal, because a wider route would otherwise serve its requests. */
 function settle(
   { project }: TranslationInput,
@@ -106,6 +124,7 @@ function settle(
     Object.hasOwn(project.enabled.services, key) &&
     proxyKindOf(project.enabled.services[key]!) === undefined;
   reportHiddenProtections(read, warn);
+  reportAddressMatches(read, warn);
   const routes = reachable(read).map((route) => ({
     ...route,
     closed: route.closed ?? untranslatableText(route),

@@ -1,8 +1,8 @@
 // The routes that nginx-proxy would serve for a project, from variables such as VIRTUAL_HOST and from its files. Pure.
 
 import { posix } from 'node:path';
-import type { ComposeService } from '../../project.ts';
-import type { Route, ProxyRoute } from '../route.ts';
+import type { ComposeService, KeyPath } from '../../project.ts';
+import { parseBackendScheme, type Route, type ProxyRoute } from '../route.ts';
 import {
   isPublicWebPort,
   listOf,
@@ -17,14 +17,19 @@ import type { ProxyInput, TextFile } from './proxy-routes.ts';
 const RESTRICTION =
   /(?:^|[;{])\s*(deny|auth_basic|auth_request|return|rewrite|internal|limit_except|limit_req|limit_conn|ssl_verify_client|include)\b/m;
 
+const DIRECTIVE = /^\s*[a-z_]+\s[^#\n]*;/m;
+/** Files of the proxy's image that decide how all routes are served. */
+const MAIN_FILES = ['/app/nginx.tmpl', '/etc/nginx/nginx.conf'];
+const INTERNAL_RANGES_FILE = '/etc/nginx/network_internal.conf';
+
 const isAbout = (host: string, { path }: TextFile): boolean =>
   posix.basename(path) === host || posix.basename(path).startsWith(`${host}_`);
 
 /** The files that may configure this host. What an image's own build adds is in its context. */
 function snippetsOf(input: ProxyInput, host: string): readonly TextFile[] {
-  const [perHost, general] = ['/etc/nginx/vhost.d', '/etc/nginx/conf.d'].map((path) => {
+  const [perHost, general, proxying] = ['vhost.d', 'conf.d', 'proxy.conf'].map((name) => {
     // acme-companion and docker-gen share these folders as volumes, which start empty.
-    const files = proxyFiles(input, path);
+    const files = proxyFiles(input, `/etc/nginx/${name}`);
     return files === 'unknown' ? [] : files;
   });
   const context = input.proxy?.service.build?.context;
@@ -36,6 +41,7 @@ function snippetsOf(input: ProxyInput, host: string): readonly TextFile[] {
     ...perHost!.filter((file) => isAbout(host, file) || isAbout('default', file)),
     // The proxy generates default.conf itself.
     ...general!.filter(({ path }) => posix.basename(path) !== 'default.conf'),
+    ...proxying!,
     ...(built && 'files' in built ? built.files : []).map(({ path, bytes }) => ({
       path,
       text: Buffer.from(bytes).toString(),
@@ -43,16 +49,29 @@ function snippetsOf(input: ProxyInput, host: string): readonly TextFile[] {
   ];
 }
 
-function withProxyFiles(input: ProxyInput, route: Route): Route {
-  const { host } = route;
+/** Whether the project mounts a file of its own there. */
+function isReplaced(input: ProxyInput, path: string): boolean {
+  const files = proxyFiles(input, path);
+  return files !== 'unknown' && files.length > 0;
+}
+
+function withProxyFiles(input: ProxyInput, route: Route, at: KeyPath): Route {
+  const { host, allow } = route;
+  const replaced = [...MAIN_FILES, ...(allow === undefined ? [] : [INTERNAL_RANGES_FILE])].find(
+    (path) => isReplaced(input, path),
+  );
+  if (replaced !== undefined)
+    return { ...route, closed: `the proxy's own ${replaced} may protect it` };
   const snippets = snippetsOf(input, host);
   const restricted = snippets.find(({ text }) => RESTRICTION.test(text.replaceAll(/#.*/g, '')));
   if (restricted !== undefined)
     return { ...route, closed: `the nginx directives in ${restricted.path} cannot be translated` };
-  const authorities = [`${host}.ca.crt`, 'ca.crt'].map((name) =>
-    proxyFiles(input, `/etc/nginx/certs/${name}`),
-  );
-  if (authorities.some((files) => files !== 'unknown' && files.length > 0))
+  for (const { path } of snippets.filter(({ text }) => DIRECTIVE.test(text)))
+    input.warn(
+      at,
+      `is served without the nginx directives in ${path}: x-skein has \`max_body\` and \`timeout\``,
+    );
+  if ([`${host}.ca.crt`, 'ca.crt'].some((name) => isReplaced(input, `/etc/nginx/certs/${name}`)))
     return { ...route, closed: 'it asks for client certificates' };
   const mounted = proxyFiles(input, '/etc/nginx/htpasswd');
   if (mounted === 'unknown')
@@ -83,12 +102,19 @@ function routesOfService(
     input.proxy?.service.volumes?.some(
       ({ type, target }) => type === 'bind' && target.startsWith('/etc/nginx/certs'),
     ) === true;
-  const tls = method !== 'nohttps' && isPublicWebPort(input, 443) && hasCertificate;
+  const isPublic = (name: string, usual: number): boolean =>
+    isPublicWebPort(
+      input,
+      Number(variable(`EXTERNAL_${name}`) ?? input.proxy?.service.environment?.[name] ?? usual),
+    );
+  const tls = method !== 'nohttps' && isPublic('HTTPS_PORT', 443) && hasCertificate;
+  // With a certificate, the proxy by default only redirects plain HTTP.
+  const servesPlainHttp =
+    isPublic('HTTP_PORT', 80) &&
+    (!hasCertificate || method === 'nohttps' || method === 'noredirect');
   const [path = '/', protocol = 'http'] = ['VIRTUAL_PATH', 'VIRTUAL_PROTO'].map(variable);
   const obstacle = [
-    !tls &&
-      !isPublicWebPort(input, 80) &&
-      'the proxy does not publish port 80 or 443 of all addresses',
+    !tls && !servesPlainHttp && 'the proxy does not publish port 80 or 443 of all addresses',
     !['http', 'https'].includes(protocol) && `the ingress does not speak ${protocol}`,
     !/^\/\S*$/.test(path) && `its path ${path} is a pattern`,
   ].find((text) => text !== false);
@@ -100,13 +126,13 @@ function routesOfService(
       tls,
       closed: obstacle,
       port: Number(variable('VIRTUAL_PORT')) || undefined,
-      isHttpsBackend: protocol === 'https',
+      scheme: parseBackendScheme(protocol),
       rewrite: variable('VIRTUAL_DEST')?.replace(/\/?$/, '/'),
     };
     const limited =
       variable('NETWORK_ACCESS') === 'internal' ? withAllowList(route, PRIVATE_RANGES) : route;
     return {
-      ...withProxyFiles(input, limited),
+      ...withProxyFiles(input, limited, at('VIRTUAL_HOST')),
       service: key,
       at: at('VIRTUAL_HOST'),
       priority: path.length,

@@ -1,7 +1,7 @@
 // The routes that Traefik would serve for a project, from its labels and the proxy's own configuration. Pure.
 
 import type { ComposeService, KeyPath } from '../../project.ts';
-import { isGuarded, type Route, type ProxyRoute } from '../route.ts';
+import { isGuarded, parseBackendScheme, type Route, type ProxyRoute } from '../route.ts';
 import { ANY_HOST, isPublicWebPort, listOf, type ProxyInput } from './proxy-routes.ts';
 import {
   below,
@@ -99,7 +99,11 @@ function sourcesOf({ project, proxy }: ProxyInput, config: TraefikConfig): reado
   return [...labelled, { key: undefined, settings: config.dynamic, locate }];
 }
 
-type Backend = Pick<ProxyRoute, 'service' | 'port' | 'isHttpsBackend'>;
+type Backend = Pick<ProxyRoute, 'service' | 'port' | 'scheme' | 'isSticky'>;
+
+/** The settings of a load balancer that are translated, or that readiness and the ingress's defaults replace. */
+const KNOWN_BALANCING =
+  /^(server\.|servers\.0\.|sticky|healthcheck|responseforwarding|serverstransport|passhostheader=true)/;
 
 /** Without a service in the project, as for Traefik's dashboard, the backend has none. */
 function backendOf(
@@ -107,6 +111,7 @@ function backendOf(
   source: Source,
   named: string | undefined,
   sources: readonly Source[],
+  leaveOut: (what: string) => void,
 ): Backend {
   const name =
     named?.replace(/@(docker|swarm|file)$/, '').toLowerCase() ??
@@ -118,17 +123,27 @@ function backendOf(
   // Traefik makes a service of each container that defines none.
   if (owner === undefined) return { service: name.includes('@') ? undefined : source.key };
   const balancer = below(owner.settings, `http.services.${name}.loadbalancer`);
+  // A weighted, mirroring or failover service stands for other services.
+  if (balancer.size === 0) return { service: undefined };
+  for (const [key, value] of balancer)
+    if (!KNOWN_BALANCING.test(`${key}=${value}`)) leaveOut(`its load balancer's ${key}`);
+  const isSticky =
+    namesIn(balancer).includes('sticky') &&
+    (balancer.get('sticky.cookie') ?? balancer.get('sticky')) !== 'false';
   const url = URL.parse(balancer.get('servers.0.url') ?? balancer.get('server.url') ?? '');
-  if (url === null) {
-    const port = Number(balancer.get('server.port')) || undefined;
-    return { service: owner.key, port, isHttpsBackend: balancer.get('server.scheme') === 'https' };
-  }
-  const isHttpsBackend = url.protocol === 'https:';
+  const scheme = parseBackendScheme(url?.protocol.slice(0, -1) ?? balancer.get('server.scheme'));
+  if (url === null)
+    return {
+      service: owner.key,
+      port: Number(balancer.get('server.port')) || undefined,
+      scheme,
+      isSticky,
+    };
   const [service] =
     Object.entries(project.enabled.services).find(([key, { container_name }]) =>
       [key, container_name].includes(url.hostname),
     ) ?? [];
-  return { service, port: Number(url.port) || (isHttpsBackend ? 443 : 80), isHttpsBackend };
+  return { service, port: Number(url.port) || (scheme === 'https' ? 443 : 80), scheme, isSticky };
 }
 
 interface Reading {
@@ -185,7 +200,7 @@ function routesOfRouter(reading: Reading, source: Source, name: string): readonl
     );
   };
   const leaveOut = (what: string): void => input.warn(at, `is served without ${what}`);
-  const backend = backendOf(input, source, router.get('service'), sources);
+  const backend = backendOf(input, source, router.get('service'), sources, leaveOut);
   const priority = Number(router.get('priority')) || rule.length;
   return entries.flatMap((entry) =>
     parseRule(rule).flatMap(({ condition, ...match }) => {
@@ -210,13 +225,21 @@ function routesOfRouter(reading: Reading, source: Source, name: string): readonl
       return perHost
         .flatMap((route) => applyMiddlewares(route, names, { input, find, hosts, leaveOut }))
         .flatMap((route): readonly ProxyRoute[] => {
-          const result = { ...route, ...backend, at, priority };
+          const result = {
+            ...route,
+            ...backend,
+            at,
+            priority,
+            matchesByAddress: match.allow !== undefined,
+          };
           if (condition === undefined) return [result];
           if (route.isOnlyToHttps) return [];
           const why = `an Ingress cannot match ${condition}`;
-          return isGuarded(route)
+          // A router to `noop@internal` exists to keep its requests from the application.
+          const isBlock = router.get('service') === 'noop@internal' && route.redirect === undefined;
+          return isGuarded(route) || isBlock
             ? [{ ...result, closed: `it is protected, and ${why}` }]
-            : warn(`is not served, since ${why}`);
+            : warn(`is not served, since ${why}. Any other route of its host gets its requests`);
         });
     }),
   );
@@ -233,7 +256,14 @@ export function traefikRoutes(input: ProxyInput): readonly ProxyRoute[] {
       parseRule(source.settings.get(`http.routers.${name}.rule`) ?? ''),
     )
     .flatMap(({ host }) => host || []);
-  for (const { settings, locate } of sources) {
+  const hasDefaultRule = [...config.settings.keys()].some((key) => key.endsWith('.defaultrule'));
+  for (const { key, settings, locate } of sources) {
+    const isApplication = key !== undefined && key !== input.proxy?.key;
+    if (hasDefaultRule && isApplication && below(settings, 'http.routers').size === 0)
+      input.warn(
+        ['services', key],
+        "is not served by the proxy's defaultRule: if visitors open it, set x-skein.host",
+      );
     for (const protocol of namesIn(settings).filter((one) => one === 'tcp' || one === 'udp'))
       input.warn(
         locate(protocol),

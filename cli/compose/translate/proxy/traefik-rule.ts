@@ -1,5 +1,6 @@
 // Parses the rule of a Traefik router into alternatives, each with one host and one path. Pure.
 
+import { groupBy } from '../../../../runtime/index.ts';
 import type { Route } from '../route.ts';
 import { ANY_HOST } from './proxy-routes.ts';
 
@@ -31,6 +32,20 @@ function matcher(name: string, values: readonly string[]): readonly RuleMatch[] 
 function both(one: RuleMatch, other: RuleMatch): RuleMatch {
   const repeated = (['host', 'path', 'allow'] as const).find((key) => key in one && key in other);
   return { ...other, ...one, ...(repeated && { condition: `a second ${repeated}` }) };
+}
+
+/** Traefik 3 writes several ranges as `ClientIP(a) || ClientIP(b)`. They become one allow list. */
+function mergeAllowLists(all: readonly RuleMatch[]): readonly RuleMatch[] {
+  const groups = groupBy(all, ({ host, path, match, condition }) =>
+    JSON.stringify([host, path, match, condition]),
+  );
+  return [...groups.values()].map(
+    (same) =>
+      same.find(({ allow }) => allow === undefined) ?? {
+        ...same[0],
+        allow: same.flatMap(({ allow }) => allow!),
+      },
+  );
 }
 
 /** A rule that cannot be parsed may match any request. */
@@ -74,5 +89,7 @@ export function parseRule(rule: string): readonly RuleMatch[] {
     return all;
   };
   const all = alternatives();
-  return isValid && tokens.length === 0 ? all : [{ host: ANY_HOST, condition: 'its syntax' }];
+  return isValid && tokens.length === 0
+    ? mergeAllowLists(all)
+    : [{ host: ANY_HOST, condition: 'its syntax' }];
 }

@@ -1,93 +1,10 @@
-// The ingress takes over the routes of a project's proxy, and never serves one without its protection.
+// The ingress serves the routes of Traefik, and never one without its protection.
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { Application, LocalContent } from '../../../cli/compose/translate/context.ts';
-import { answerTo } from './served-routes.ts';
-import { file, translate } from './translation.ts';
-
-const SOCKET = '/var/run/docker.sock:/var/run/docker.sock:ro';
-const USER = 'admin:{SHA}w0mcJylzCn+AfvuGdqkty2+KP48=';
-const PORTS = ['80:80', '443:443', '127.0.0.1:8081:8081'];
-const TRAEFIK = {
-  image: 'traefik:v3',
-  command: [
-    '--providers.docker',
-    '--entryPoints.web.address=:80',
-    '--entryPoints.secure.address=:443',
-    '--entryPoints.inner.address=:8081',
-  ],
-  ports: PORTS,
-  volumes: [SOCKET, 'certificates:/acme'],
-};
-
-type Contents = Readonly<Record<string, LocalContent>>;
-
-const projectWith = (services: object, contents: Contents = {}, isReplaced = true): Application =>
-  translate(
-    JSON.stringify(
-      {
-        services,
-        volumes: { certificates: {} },
-        ...(isReplaced && { 'x-skein': { replace_proxy: true } }),
-      },
-      undefined,
-      1,
-    ),
-    contents,
-  );
-
-const prefixed = (labels: Readonly<Record<string, string>>): object =>
-  Object.fromEntries(Object.entries(labels).map(([key, value]) => [`traefik.http.${key}`, value]));
-
-const web = (labels: Readonly<Record<string, string>>): object => ({
-  image: 'web',
-  expose: [80],
-  labels: prefixed({ 'routers.web.rule': 'Host(`a.test`)', 'routers.web.tls': 'true', ...labels }),
-});
-
-describe('a proxy that needs the Docker socket', () => {
-  const services = {
-    proxy: TRAEFIK,
-    updates: { image: 'containrrr/watchtower', volumes: [SOCKET] },
-    web: {
-      ...web({ 'routers.web.middlewares': 'in', 'middlewares.in.basicauth.users': USER }),
-      depends_on: ['proxy'],
-    },
-  };
-
-  it('is refused with the line that replaces it, and with the routes that result', () => {
-    const { errors } = projectWith(services, {}, false);
-    assert.equal(errors.length, 1, errors.join('\n'));
-    assert.match(
-      errors[0]!,
-      /^compose.yaml:\d+: services.proxy .* `x-skein: \{ replace_proxy: true \}` .* https:..a.test \(password\) → web\.$/,
-    );
-  });
-
-  it('is then left out with its companions and its volume', () => {
-    const app = projectWith(services);
-    assert.deepEqual([app.errors, app.warnings, app.claims], [[], [], []]);
-    assert.deepEqual(
-      [app.services.map(({ key }) => key), Object.keys(app.leftOut!)],
-      [['web'], ['proxy', 'updates']],
-    );
-    assert.equal(answerTo(app, 'a.test/'), 'https web:80 password');
-    assert.doesNotMatch(JSON.stringify(app.services[0]!.workload), /SHA/);
-  });
-
-  it('keeps its password from being dropped by a host, or bypassed by a port', () => {
-    const withHost = { web: { ...services.web, depends_on: [], 'x-skein': { host: 'a.test' } } };
-    assert.match(
-      projectWith(withHost, {}, false).errors.join(),
-      /x-skein.host serves web without the protection/,
-    );
-    assert.match(
-      projectWith({ ...services, web: { ...services.web, ports: ['8080:80'] } }).errors.join(),
-      /ports\[0\] would bypass the password/,
-    );
-  });
-});
+import { answerTo } from '../served-routes.ts';
+import { file } from '../translation.ts';
+import { prefixed, projectWith, SOCKET, TRAEFIK, USER, web } from './projects.ts';
 
 describe("Traefik's labels", () => {
   const admin = (
@@ -191,6 +108,27 @@ describe("Traefik's labels", () => {
       admin({ 'forwardauth.address': 'http://sso' }),
       { 'a.test/admin': 'refused', 'a.test/': OPEN },
     ],
+    [
+      'several client addresses',
+      { 'routers.web.rule': 'Host(`a.test`) && (ClientIP(`10.0.0.0/8`) || ClientIP(`192.0.2.1`))' },
+      { 'a.test/': `${OPEN} from 10.0.0.0/8,192.0.2.1` },
+    ],
+    [
+      'HTTP/2 and sticky sessions',
+      {
+        'services.x.loadbalancer.server.scheme': 'h2c',
+        'services.x.loadbalancer.sticky.cookie.name': 's',
+      },
+      { 'a.test/': `${OPEN} sticky GRPC` },
+    ],
+    [
+      'a blocked method',
+      {
+        ...admin({ compress: 'true' }, 'PathPrefix(`/admin`) && Method(`GET`)'),
+        'routers.admin.service': 'noop@internal',
+      },
+      { 'a.test/admin': 'refused' },
+    ],
     ['a plugin', admin({ 'plugin.geoblock.countries': 'FR' }), { 'a.test/admin': 'refused' }],
     ['an undefined middleware', admin({}), { 'a.test/admin': 'refused' }],
     [
@@ -290,6 +228,28 @@ describe("Traefik's labels", () => {
     assert.equal(warningsWith({ 'routers.admin.priority': '100' }), '');
   });
 
+  it('warn of each setting that is left out', () => {
+    const warningsOf = (labels: Readonly<Record<string, string>>, ...flags: string[]): string =>
+      projectWith({
+        proxy: { ...TRAEFIK, command: [...TRAEFIK.command, ...flags] },
+        web: web(labels),
+        other: { image: 'web' },
+      }).warnings.join();
+    assert.equal(warningsOf({ 'services.x.loadbalancer.passhostheader': 'true' }), '');
+    assert.match(
+      warningsOf({ 'services.x.loadbalancer.passhostheader': 'false' }),
+      /without its load balancer's passhostheader/,
+    );
+    assert.match(
+      warningsOf({}, '--providers.docker.defaultRule=Host(`{{ .Name }}.test`)'),
+      /services.other is not served/,
+    );
+    assert.match(
+      warningsOf(admin({ compress: 'true' }, 'ClientIP(`10.0.0.0/8`)')),
+      /refuses other addresses at https:..a.test/,
+    );
+  });
+
   it('never leave a request open that Traefik would protect, whatever the routers are', () => {
     const paths = ['/', '/a', '/a/', '/ab', '/a/b', '/a.b', '/a/b/c'];
     const router = fc.record({
@@ -333,112 +293,4 @@ describe("Traefik's labels", () => {
       numRuns: 150,
     });
   });
-});
-
-describe("nginx-proxy's variables", () => {
-  const proxy = {
-    image: 'nginxproxy/nginx-proxy',
-    ports: PORTS,
-    volumes: [
-      '/var/run/docker.sock:/tmp/docker.sock:ro',
-      './passwords:/etc/nginx/htpasswd',
-      './hosts:/etc/nginx/vhost.d',
-    ],
-  };
-  const acme = { image: 'nginxproxy/acme-companion', volumes: [SOCKET], volumes_from: ['proxy'] };
-  const answerWith = (environment: object, contents: Contents = {}, url = 'a.test/'): string => {
-    const app = projectWith(
-      {
-        proxy,
-        acme,
-        web: {
-          image: 'web',
-          environment: {
-            VIRTUAL_HOST: 'a.test,b.test',
-            VIRTUAL_PORT: 3000,
-            LETSENCRYPT_HOST: 'a.test',
-            ...environment,
-          },
-        },
-      },
-      contents,
-    );
-    assert.deepEqual(app.errors, []);
-    return answerTo(app, url);
-  };
-  const folder = (name: string, text: string): LocalContent =>
-    ({ ...file(name, text), type: 'directory' }) as LocalContent;
-
-  it('become routes', () => {
-    assert.equal(answerWith({}), 'https web:3000');
-    assert.equal(
-      answerWith({ HTTPS_METHOD: 'nohttps', VIRTUAL_PROTO: 'https' }),
-      'http web:3000 HTTPS',
-    );
-    assert.equal(
-      answerWith({ VIRTUAL_PATH: '/api/', VIRTUAL_DEST: '/' }, {}, 'b.test/api/x'),
-      'https web:3000 rewrite /$1',
-    );
-    assert.match(answerWith({ NETWORK_ACCESS: 'internal' }), / from .*10.0.0.0/);
-  });
-
-  it("get the passwords in the proxy's files, and are refused for its other restrictions", () => {
-    const passwords = { passwords: folder('a.test', `${USER}\n`) };
-    assert.deepEqual(
-      [answerWith({}, passwords), answerWith({}, passwords, 'b.test/')],
-      ['https web:3000 password', 'https web:3000'],
-    );
-    assert.equal(
-      answerWith({}, { hosts: folder('a.test_location', 'allow 10.0.0.0/8;\ndeny all;') }),
-      'refused',
-    );
-    assert.equal(
-      answerWith({}, { hosts: folder('a.test', 'client_max_body_size 1g; # deny') }),
-      'https web:3000',
-    );
-  });
-});
-
-describe('the labels for caddy-docker-proxy', () => {
-  const proxy = { image: 'lucaslorentz/caddy-docker-proxy:ci', ports: PORTS, volumes: [SOCKET] };
-  const site = { caddy: 'a.test', 'caddy.reverse_proxy': '{{upstreams 3000}}' };
-  const TABLE: readonly (readonly [object, string, string])[] = [
-    [{}, 'a.test/', 'https web:3000'],
-    [{ caddy: 'http://a.test, http://b.test' }, 'b.test/', 'http web:3000'],
-    [
-      { 'caddy.basic_auth.admin': `$$2a$$10$$${'a'.repeat(53)}` },
-      'a.test/',
-      'https web:3000 password',
-    ],
-    [{ 'caddy.basic_auth.admin': `$$2a$$14$$${'a'.repeat(53)}` }, 'a.test/', 'refused'],
-    [
-      { 'caddy.@out.not': 'remote_ip 10.0.0.0/8', 'caddy.respond': '@out 403' },
-      'a.test/',
-      'https web:3000 from 10.0.0.0/8',
-    ],
-    [
-      { 'caddy.handle_path': '/api/*', 'caddy.handle_path.0_reverse_proxy': '{{upstreams 81}}' },
-      'a.test/api/x',
-      'https web:81 rewrite /$1',
-    ],
-    [
-      { caddy_1: 'www.a.test', 'caddy_1.redir': 'https://a.test{uri} permanent' },
-      'www.a.test/',
-      'https web:3000 301 https://a.test$request_uri',
-    ],
-    [{ 'caddy.forward_auth': 'sso:9091' }, 'a.test/', 'refused'],
-    [{ 'caddy.import': 'secure' }, 'a.test/', 'refused'],
-    [
-      { 'caddy.route': '/admin*', 'caddy.route.basicauth.a': `$$2a$$10$$${'a'.repeat(53)}` },
-      'a.test/admin',
-      'refused',
-    ],
-  ];
-
-  for (const [labels, url, answer] of TABLE) {
-    it(`become routes: ${Object.keys(labels).join()} ${answer}`, () => {
-      const app = projectWith({ proxy, web: { image: 'web', labels: { ...site, ...labels } } });
-      assert.deepEqual([app.errors, answerTo(app, url)], [[], answer]);
-    });
-  }
 });
