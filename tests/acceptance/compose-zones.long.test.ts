@@ -10,6 +10,7 @@ import type { Customer, Order } from './order-checks.ts';
 import { ZONES } from './shop-checks.ts';
 import { useSite } from './site-fixture.ts';
 import { addressOf } from './site.ts';
+import type { CommandResult } from './shell.ts';
 
 const DATABASE = 'deployment/db';
 
@@ -17,12 +18,19 @@ const OVERRIDE = `x-skein: { survive: zone }
 services:
   web: { x-skein: !reset null }
   db: { environment: { PGUSER: postgres } }
+  admin: { image: nginx, x-skein: { host: admin.test, port: 80, password: 'ann:secret' } }
+jobs:
+  tick:
+    image: postgres:15
+    command: psql -h db -U postgres -c 'insert into ticks default values'
+    environment: { PGPASSWORD: secret }
+    triggers: { schedule: ['* * * * *'] }
 volumes:
   db-data: { x-skein: { size: 300Mi } }
 `;
 
 const ORDERS_TABLE =
-  'create table if not exists orders (id uuid primary key default gen_random_uuid());\n';
+  'create table if not exists orders (id uuid primary key default gen_random_uuid());\ncreate table if not exists ticks (at timestamptz default now());\n';
 
 const ORDER_HANDLER = `class Page(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
@@ -70,6 +78,31 @@ describe('the Compose shop in three zones', function () {
     process.stdout.write(`      ${primary} has ${orders.length} orders; ${lost.size} were lost\n`);
   }
 
+  /** The password, the isolation and the scheduled job work through each of these zones. */
+  async function checkFeatures(primary: string, zones: readonly string[] = ZONES): Promise<void> {
+    const since = new Date().toISOString();
+    for (const zone of zones) {
+      const curl = `curl -sk -m 5 -o /dev/null -w '%{http_code} ' --connect-to ::${site().addresses.get(zone)!.public[0]}: https://admin.test`;
+      await eventually(
+        () => site().onLaptop(`${curl}; ${curl} -u ann:secret`),
+        ({ output }) => output === '401 200 ',
+      );
+      const fetch = (url: string): Promise<CommandResult> =>
+        site().machine(zone).tryRun(`skein exec deploy/stranger -- timeout 3 wget -qO- ${url}`);
+      await eventually(
+        () => fetch('127.0.0.1'),
+        ({ code }) => code === 0,
+      );
+      assert.notEqual((await fetch('admin.shop')).code, 0, zone);
+    }
+    const count = (query: string): Promise<string> =>
+      run(primary, `skein exec -n shop ${DATABASE} -- psql -Atc "select ${query}" 2>/dev/null`);
+    await eventually(
+      () => count(`count(*) from ticks where at > '${since}'`),
+      (text) => Number(text) > 0,
+    );
+  }
+
   it('is deployed with the goal zone', async () => {
     const install = 'tar -xzf skein-*-linux-*.tar.gz --strip-components=1; ./skein install';
     await run('paris', `${install} --zone paris`);
@@ -90,6 +123,16 @@ describe('the Compose shop in three zones', function () {
     await runOnLaptop(site(), 'skein deploy');
     customer = await startCustomer(site(), PLACE_ORDER);
     await restartAndCheck((await untilProtected('paris')).primary);
+  });
+
+  it('has its password, its isolation and its job in every zone', async () => {
+    for (const zone of ZONES) await run(zone, 'skein create deployment stranger --image=nginx');
+    await checkFeatures((await untilProtected('paris')).primary);
+    assert.match(await runOnLaptop(site(), 'skein compose run -T tick'), /INSERT 0 1/);
+    assert.match(
+      await runOnLaptop(site(), 'skein compose stop tick; skein compose start tick; skein deploy'),
+      /^no changes/m,
+    );
   });
 
   for (const zone of ['london', 'office', 'paris']) {
@@ -126,6 +169,7 @@ describe('the Compose shop in three zones', function () {
         lost.add(order.id);
       }
       await restartAndCheck(standby, others);
+      await checkFeatures(standby, others);
       // The lost zone returns to find that its volume is no longer needed, as after a long outage.
       const third = others.find((zone) => zone !== standby)!;
       await run(standby, `skein move shop --to ${third}`);

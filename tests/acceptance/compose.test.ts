@@ -75,7 +75,13 @@ describe('the tutorial of a Compose project', function () {
     );
     await run('skein compose rollback');
     assert.match(await run('skein compose exec -T web cat app.py'), /Welcome to the shop/);
-    await run('skein compose build; skein compose cp db:/var/lib/postgresql/data/PG_VERSION .');
+    await run(String.raw`printf 'ARG WORD=one\nENV WORD=$WORD\n' >> web/Dockerfile`);
+    assert.equal(
+      await run('skein compose build -q --with-dependencies --build-arg WORD=two web 2>/dev/null'),
+      '',
+    );
+    assert.match(await run('skein compose up web; skein compose exec -T web env'), /^WORD=two$/m);
+    await run('skein compose cp db:/var/lib/postgresql/data/PG_VERSION .');
     assert.equal(await run('cat PG_VERSION'), '15\n');
     await run('skein compose stop db; skein volumes export db-data db.tar.gz -n shop');
     await inVolume('rm PG_VERSION');

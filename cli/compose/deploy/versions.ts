@@ -88,6 +88,8 @@ export async function recordVersion(
     number: (last?.number ?? 0) + 1,
     deployedAt: new Date(objects.client.clock.wallMs()).toISOString(),
     ...origin,
+    // `compose run`, or a deployment that was interrupted, has made the changes.
+    summary: origin.summary || 'finish an earlier deployment',
     services,
     images: Object.fromEntries(
       [...Object.entries(last?.images ?? {}), ...images].filter(([, { name }]) =>

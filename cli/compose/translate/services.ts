@@ -18,8 +18,8 @@ import {
 /** SMTP and DNS, whose servers commonly relay for private addresses. */
 const TRUSTS_ADDRESSES = new Set([25, 53]);
 
-const fullHostName = ({ hostname, domainname }: ComposeService): readonly string[] =>
-  hostname && domainname ? [`${hostname}.${domainname}`] : [];
+export const fullHostName = ({ hostname, domainname }: ComposeService): readonly string[] =>
+  hostname && domainname ? [`${hostname}.${domainname}`.toLowerCase()] : [];
 
 /** The other names that Compose gives a service, in lower case. */
 export function aliasesOf({

@@ -16,7 +16,7 @@ import { templateOf } from './pod-template.ts';
 import { replacesProxy } from './proxy/docker-clients.ts';
 import { isProxyLabel } from './proxy/handover.ts';
 import { isOneShot, isServer } from './role.ts';
-import { aliasesOf, generatedNames } from './services.ts';
+import { aliasesOf, fullHostName, generatedNames } from './services.ts';
 
 /** Earlier revisions keep their images and uploads, for `skein rollout undo`. */
 const HISTORY_LIMIT = 3;
@@ -59,6 +59,8 @@ function behaviourOf(context: ServiceContext): Record<string, string> {
   const { name, service, asInRelease } = context;
   const [short = '', domain] = service.hostname?.toLowerCase().split('.') ?? [];
   const names = [
+    // `hostname -f` prints the first name.
+    ...(asInRelease === undefined ? fullHostName(service) : []),
     name,
     ...aliasesOf(context),
     ...(domain !== undefined && asInRelease === undefined ? [short] : []),

@@ -10,6 +10,9 @@ import type {
 import { OBSERVED } from '../../../cli/compose/translate/observations.ts';
 import { templateOf } from '../../../cli/compose/translate/pod-template.ts';
 import { file, translate } from './translation.ts';
+import type { Stored } from '../../../actors/kinds/kinds.ts';
+import type { PodNode } from '../../../actors/node/containers/manifest/container-plan.ts';
+import { hostsFile } from '../../../actors/node/containers/manifest/hosts-file.ts';
 
 const CONTENTS = {
   sql: { ...file('1.sql', 'select 1'), type: 'directory', emptyFolders: ['later'] } as LocalContent,
@@ -91,11 +94,22 @@ describe('the surroundings of a Compose service', () => {
       metadata!.annotations!['skein.dev/own-names'],
       'app,mail.example.com,mail,shop-app-1,app.shop_default',
     );
-    assert.match(
-      podOf('hostname: mail, domainname: example.com').metadata!.annotations![
-        'skein.dev/own-names'
-      ]!,
-      /mail.example.com/,
+  });
+
+  it('have a domain in `hostname -f` only if the file gives one', () => {
+    const fullNameOf = (keys: string): string | undefined =>
+      /^10\.0\.0\.1\t(\S+)/m.exec(
+        hostsFile(
+          podOf(keys) as Stored<'Pod'>,
+          ['10.0.0.1'],
+          { clusterDomain: 'cluster.local' } as PodNode,
+          undefined,
+        ),
+      )?.[1];
+    assert.equal(fullNameOf('hostname: mail, domainname: example.com'), 'mail.example.com');
+    assert.equal(
+      fullNameOf('hostname: app, networks: { default: { aliases: [app.example.com] } }'),
+      'app',
     );
   });
 

@@ -22,7 +22,7 @@ fe00::2\tip6-allrouters
 
 const HOST_NETWORK = '# Kubernetes-managed hosts file (host network).\n';
 
-/** Further names that resolve to the pod's own address, separated by commas. */
+/** Further names that resolve to the pod's own address, separated by commas. The first may be its full host name. */
 const OWN_NAMES = 'skein.dev/own-names';
 
 /** `nodeHosts` is the machine's own file, for a pod in the machine's network. */
@@ -37,7 +37,7 @@ export function hostsFile(
   // `hostname -f` prints the first name.
   const full =
     domainNameOf(pod, node.clusterDomain) ??
-    further.find((name) => name.startsWith(`${hostname}.`));
+    (further[0]?.startsWith(`${hostname}.`) === true ? further[0] : undefined);
   const names = [...new Set([full, hostname, ...further])].filter((name) => name !== undefined);
   const lines = addresses.map((address) => `${address}\t${names.join('\t')}\n`);
   const own = nodeHosts === undefined ? `${OWN}${lines.join('')}` : `${HOST_NETWORK}${nodeHosts}`;
