@@ -65,9 +65,12 @@ function upload(
   };
 }
 
+const isPrivateKey = (bytes: Uint8Array): boolean =>
+  Buffer.from(bytes).includes('PRIVATE KEY-----');
+
 /** Users who may only view a namespace can read its ConfigMaps. */
 const isConfidential = ({ path, bytes }: LocalFile): boolean =>
-  basename(path).startsWith('.env') || Buffer.from(bytes).includes('PRIVATE KEY-----');
+  basename(path).startsWith('.env') || isPrivateKey(bytes);
 
 export function uploadedMount(
   context: ServiceContext,
@@ -84,17 +87,19 @@ export function uploadedMount(
   };
 }
 
-/** The bytes of a config or secret, or why there are none. */
-function bytesOf(
+/** The file of a config or secret, or why there is none. */
+function fileOf(
   context: ServiceContext,
   { file, environment, content }: ComposeFile,
-): Uint8Array | string {
+): Omit<LocalFile, 'path'> | string {
   if (file === undefined) {
     const text = environment === undefined ? content : context.project.environment[environment];
-    return text === undefined ? `the variable ${environment} is not set` : Buffer.from(text);
+    return text === undefined
+      ? `the variable ${environment} is not set`
+      : { bytes: Buffer.from(text), isExecutable: false };
   }
   const found = context.readPath(file);
-  if (found.type === 'file') return found.files[0]!.bytes;
+  if (found.type === 'file') return found.files[0]!;
   const reasons = { missing: 'does not exist', 'too-large': `has more than ${LIMIT_TEXT}` };
   const reason =
     found.type === 'unreadable'
@@ -121,13 +126,22 @@ export function fileMount(
     const items = [{ key: definition.name, path: source, mode: bits }];
     return { source: sourceOf(kind, existingName(definition.name), items), mount };
   }
-  const bytes = bytesOf(context, definition);
-  if (typeof bytes === 'string') {
-    context.error(at, `needs ${source}, but ${bytes}`);
+  const file = fileOf(context, definition);
+  if (typeof file === 'string') {
+    context.error(at, `needs ${source}, but ${file}`);
     return undefined;
   }
+  // Docker mounts the file with its own mode. A private one would be unreadable here for any user but root.
+  const isProgram = mode === undefined && file.isExecutable && context.asInRelease === undefined;
+  if (mode === undefined && file.isPrivate === true && isPrivateKey(file.bytes))
+    context.warn(
+      at,
+      `is a private key, whose copy every user of the container can read. If a program refuses that, add \`mode: 0400\``,
+    );
   return {
-    ...upload(context, kind, [{ path: source, bytes, isExecutable: false }], { mode: bits }),
+    ...upload(context, kind, [{ path: source, bytes: file.bytes, isExecutable: false }], {
+      mode: isProgram ? EXECUTABLE : bits,
+    }),
     mount,
   };
 }

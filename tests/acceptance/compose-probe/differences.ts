@@ -76,6 +76,15 @@ const isInBind = ({ volumes = [] }: ComposeService, difference: Difference): boo
 const isVolumeRoot = ({ volumes = [] }: ComposeService, difference: Difference): boolean =>
   volumes.some(({ target }) => posix.join(target, '/') === `${pathOf(difference)}/`);
 
+const isSecretOrConfig = (
+  { secrets = [], configs = [] }: ComposeService,
+  difference: Difference,
+): boolean =>
+  [
+    ...secrets.map(({ source, target = source }) => posix.resolve('/run/secrets', target)),
+    ...configs.map(({ source, target = source }) => posix.resolve('/', target)),
+  ].includes(pathOf(difference));
+
 const hasMemoryLimit = ({ mem_limit, deploy }: ComposeService): boolean =>
   (mem_limit ?? deploy?.resources?.limits?.memory) !== undefined;
 
@@ -203,6 +212,21 @@ export const DIFFERENCES: readonly ListedDifference[] = [
     listed: UPLOAD,
     warning: /has the private file /,
   },
+  ...(
+    [
+      [/^mount /, ABSENT, /^(tmpfs|disk) ro$/],
+      [/^mount /, 'disk ro', 'tmpfs ro'],
+      [/^file /, /^regular file 0:0 6[46]4$/, 'regular file 0:0 444'],
+      [/^size /, ABSENT, /^\d+$/],
+      [/^writable /, 'yes', 'no'],
+    ] as const
+  ).map(([key, docker, skein]) => ({
+    key,
+    docker,
+    skein,
+    appliesTo: isSecretOrConfig,
+    listed: 'A secret or config is a read-only mount with the mode 444',
+  })),
   {
     key: 'network interfaces',
     docker: /^(eth\d\/1500 )+lo\/65536$/,

@@ -13,6 +13,8 @@ const KERNEL_PATH = /^\/(proc|sys|dev)(\/|$)/;
 
 /** Keys that run the application's programs, or give a service a part of the machine. */
 const DROPPED_KEYS = [
+  // Docker's `logs` would leave out the service, and so its dump.
+  'attach',
   'build',
   'pull_policy',
   'platform',
@@ -122,9 +124,13 @@ const loweredLimits = (ulimits: object): object =>
   Object.fromEntries(
     Object.entries(ulimits).map(([name, value]: [string, unknown]) => [
       name,
-      ['nofile', 'nproc', 'memlock'].includes(name) ? LOWERED_ULIMIT : value,
+      ['nofile', 'nproc', 'memlock'].includes(name) ? LOWERED_ULIMIT : withZeros(value),
     ]),
   );
+
+/** `docker compose config` leaves out a limit of zero. */
+const withZeros = (limit: unknown): unknown =>
+  typeof limit === 'object' ? { soft: 0, hard: 0, ...limit } : limit;
 
 const replaced = (key: string, value: unknown): string =>
   `${key}: !override ${JSON.stringify(value)}`;

@@ -356,3 +356,28 @@ describe('an upload with a private file', () => {
     assert.equal(volumes![0]!.secret!.items![0]!.mode, 0o400);
   });
 });
+
+describe('the file of a secret or config', () => {
+  const withFile = (text: string, flags: object): Application =>
+    translate('services: { web: { image: a, configs: [own] } }\nconfigs: { own: { file: own } }', {
+      own: {
+        type: 'file',
+        files: [{ path: 'own', bytes: Buffer.from(text), isExecutable: false, ...flags }],
+      },
+    });
+
+  it('stays executable', () => {
+    const { volumes } = templateOf(
+      withFile('#!/bin/sh', { isExecutable: true }).services[0]!.workload,
+    ).spec!;
+    assert.equal(volumes![0]!.configMap!.items![0]!.mode, 0o555);
+  });
+
+  it('gets a warning if it is a key that only its owner could read', () => {
+    assert.match(
+      withFile('-----BEGIN PRIVATE KEY-----', { isPrivate: true }).warnings.join(),
+      /mode: 0400/,
+    );
+    assert.deepEqual(withFile('a password', { isPrivate: true }).warnings, []);
+  });
+});
