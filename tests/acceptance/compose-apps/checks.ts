@@ -81,7 +81,10 @@ async function runningPods({ run, servers }: Project): Promise<Pods> {
 const isReady = (pod: Pod | undefined): boolean =>
   pod?.status?.containerStatuses?.every(({ ready }) => ready) === true;
 
-const hostNameOf = (pod: Pod): string => pod.spec!.hostname ?? pod.metadata!.name!;
+const hostNameOf = (pod: Pod): string =>
+  (pod.spec as { hostnameOverride?: string }).hostnameOverride ??
+  pod.spec!.hostname ??
+  pod.metadata!.name!;
 
 /** Changes when a pod is replaced, or when its container starts again. */
 const containersOf = ({ servers }: Project, pods: Pods): readonly (string | undefined)[] =>
