@@ -108,7 +108,13 @@ export { closestTo } from './values/spelling.ts';
 export { parseImageReference } from './kinds/values/image-reference.ts';
 export { AT_START, isPodCompleted, MAY_COMPLETE } from './kinds/pod/pod-completion.ts';
 export { parseCronSchedule } from './kinds/batch/cron-schedule.ts';
-export { isValidAlias } from './kinds/core/service-annotations.ts';
+export type { HoldReport, ResponseReport } from './resources/ingress/request-reports.ts';
+export {
+  HOLD_SECONDS,
+  HOLD_SECONDS_LIMIT,
+  isValidAlias,
+  RESTART_WITH,
+} from './kinds/core/service-annotations.ts';
 export { COMPOSE_PROJECT_LABEL } from './kinds/pod/compose-pod.ts';
 export { parsePasswords, PASSWORD_RULE } from './objects/ingress/nginx/passwords.ts';
 export { HOST_DEVICES } from './kinds/pod/host-devices.ts';

@@ -223,6 +223,7 @@ export const PARTS: readonly Part[] = [
         'actors/node/ingress/haproxy-annotations',
         'actors/node/ingress/haproxy-auth',
         'actors/node/ingress/haproxy-gateways',
+        'actors/node/ingress/haproxy-holds',
         'actors/node/ingress/haproxy-limits',
         'actors/node/ingress/haproxy-metrics',
         'actors/node/ingress/haproxy-reloads',

@@ -16,6 +16,7 @@ import type { RecordRule } from '../objects/store/proposed-writes.ts';
 import type { LeafSource } from '../promql/leaf.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
 import type { Fencing } from './containers/fencing.ts';
+import type { RequestHolds } from './ingress/request-holds.ts';
 import type { PodAccess } from './node-basics.ts';
 import type { LogSearch } from '../node/logs/log-search.ts';
 import type { Measuring } from './metrics/measuring.ts';
@@ -98,6 +99,7 @@ export interface RunningPeer {
   readonly streams: PodStreams;
   readonly logSearch: LogSearch;
   readonly measuring: Measuring;
+  readonly holds: RequestHolds;
   readonly ask: CallService;
   readonly extensions: ExtensionMemory;
   readonly counters: () => ApiCounters;

@@ -52,7 +52,7 @@ import type { Load } from '../node/metrics/telemetry/load-actor.ts';
 import type { ExpositionOptions } from '../node/metrics/telemetry/peer/exposition.ts';
 import type { OwnExportsDependencies } from '../node/metrics/telemetry/exporters/own-exports.ts';
 import type { ReadMachineState } from '../objects/containers/machine-state.ts';
-import type { RequestProxy } from '../zone/health/url-response.ts';
+import type { RequestProxy } from '../objects/ingress/proxy-response.ts';
 import type { MakeFrontProxyKeys } from '../zone/pki/front-proxy/front-proxy-actor.ts';
 import type { CertificateSigner } from '../zone/pki/signing/signing-actor.ts';
 import type { SecretKeyring } from '../zone/pki/secret-key-distribution.ts';

@@ -19,6 +19,7 @@ import type { LeafSource } from '../promql/leaf.ts';
 import { createPeerApi } from './api-server.ts';
 import type { OpenedPeer, RunningPeer, StartedFeature } from './feature.ts';
 import { openLogSearch } from './logs/feature.ts';
+import { openRequestHolds } from './ingress/request-holds.ts';
 import { FEATURES } from './features.ts';
 import { startMeasuring, type Measuring } from './metrics/measuring.ts';
 import { openNode, runningNode, type OpenedNode } from './open-node.ts';
@@ -158,6 +159,7 @@ async function compose(
     streams,
     logSearch,
     measuring,
+    holds: openRequestHolds(options.name, ports, parts),
     ask,
     extensions,
     counters,

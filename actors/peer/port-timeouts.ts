@@ -49,6 +49,7 @@ const DRIVER: PortGuards<ContainerDriver> = {
   usage: VALUE,
   networkUsage: VALUE,
   listeningPorts: VALUE,
+  isClosingConnections: VALUE,
   diskUsage: SLOW_VALUE,
   wildcardListeners: VALUE,
   setDeadline: QUERY,

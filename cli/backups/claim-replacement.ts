@@ -6,6 +6,7 @@ import type { MoveSpec, VolumeMoveObject } from '../../actors/index.ts';
 import { repeatUntilAborted } from '../client/command-ports.ts';
 import type { OperationContext } from '../client/session.ts';
 import { waitFor } from '../client/waiting.ts';
+import { reportingHeldRequests } from '../network/held-requests.ts';
 import { refused } from '../shell/failure.ts';
 import { untilMounted } from '../storage/claim-holder.ts';
 import type { NamedClaim } from '../storage/claim-pods.ts';
@@ -136,7 +137,9 @@ export async function replaceClaim(
   const leftover = present === undefined ? await leftoverDataText(context, claim.namespace) : '';
   if (leftover !== '')
     terminal.err(`An earlier restore or move has replaced a volume. ${leftover}`);
-  const move = await followMove(context, present ?? (await start()));
+  const move = await reportingHeldRequests(context, claim.namespace, async () =>
+    followMove(context, present ?? (await start())),
+  );
   terminal.err(oldDataText(move));
   return `has its data as of ${chain.createdAt}${pauseText(move)}`;
 }

@@ -101,7 +101,12 @@ export interface ComposeDeploy extends OtherKeys {
     readonly condition?: string;
     readonly max_attempts?: number;
   };
-  readonly update_config?: OtherKeys & { readonly order?: string; readonly parallelism?: number };
+  readonly update_config?: OtherKeys & {
+    readonly order?: string;
+    readonly parallelism?: number;
+    readonly monitor?: Duration;
+    readonly failure_action?: string;
+  };
   readonly placement?: OtherKeys & { readonly constraints?: readonly string[] };
 }
 

@@ -9,6 +9,7 @@ import {
   SURVIVE,
 } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
+import { reportingHeldRequests } from '../network/held-requests.ts';
 import { isForbidden, isNotFound, refused } from '../shell/failure.ts';
 import { followMove, leftoverDataText, startMove, oldDataText } from './volume-moves.ts';
 import { spreadNamespace } from '../zones/spreading.ts';
@@ -149,10 +150,13 @@ async function convertClaims(
   const start = ({ client, claims }: Conversion, isDryRun: boolean): Promise<VolumeMoveObject> =>
     startMove(client, goal.namespace, { claims: [...claims], storageClassName }, isDryRun);
   for (const conversion of conversions) await start(conversion, true);
-  for (const conversion of conversions) {
-    const started = await start(conversion, false);
-    onMoved(await followMove({ ...context, client: conversion.client }, started));
-  }
+  if (conversions.length === 0) return;
+  await reportingHeldRequests(context, goal.namespace, async () => {
+    for (const conversion of conversions) {
+      const started = await start(conversion, false);
+      onMoved(await followMove({ ...context, client: conversion.client }, started));
+    }
+  });
 }
 
 const temporaryGap = ({ gaps }: Survival): Gap | undefined =>

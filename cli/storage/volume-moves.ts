@@ -4,6 +4,7 @@ import { OLD_VOLUME_OF, type MoveSpec, type VolumeMoveObject } from '../../actor
 import { groupBy } from '../../runtime/index.ts';
 import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
 import type { Client } from '../client/client.ts';
+import { reportingHeldRequests } from '../network/held-requests.ts';
 import { binaryBytesText } from '../output/amounts.ts';
 import { refused, unlessUnavailable } from '../shell/failure.ts';
 import { clientForClaim, volumeReports } from './volume-reports.ts';
@@ -137,7 +138,10 @@ export async function moveVolumes(
     return { move: finished, keepsOldData: await hasOldData(client, finished) };
   }
   const started = await startMove(client, namespace, spec, isDryRun);
-  const move = isDryRun ? started : await followMove({ ...context, client }, started);
+  const there = { ...context, client };
+  const move = isDryRun
+    ? started
+    : await reportingHeldRequests(there, namespace, () => followMove(there, started));
   return { move, keepsOldData: !isDryRun };
 }
 

@@ -42,7 +42,7 @@ const protectedStatus = async (site: Site, zone: string) =>
 async function move(rounds: Rounds, from: string, to: string): Promise<void> {
   const { site, customer, figures } = rounds;
   const startMs = Date.now();
-  assert.match(await site.machine(from).run(`skein move shop --to ${to}`), /nothing was lost/);
+  assert.match(await site.machine(from).run(`skein move shop --to ${to}`), /Nothing was lost/);
   await customer.orderAfter(Date.now());
   figures.pauseMs.push(longestPauseMs(customer.orders(), startMs));
   assert.deepEqual(await missingOrders(site, to, 'db-0', expectedOrders(rounds)), []);

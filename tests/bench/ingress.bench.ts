@@ -1,9 +1,10 @@
-// The proxy's cost per request through an Ingress, compared with a hand-configured HAProxy.
+// The proxy's cost per request through an Ingress, compared with a hand-configured HAProxy, and with itself without holds.
 //
-// node dist/tests/bench/ingress.bench.js [REQUESTS] [HOSTS]      needs haproxy; default: 20000 requests, 1000 hosts
+// node dist/tests/bench/ingress.bench.js [REQUESTS] [HOSTS] [ROUNDS]      needs haproxy; default: 20000 1000 3
 
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import {
+  copyFileSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -15,12 +16,12 @@ import { Agent, createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { holdLines, STREAM_RULES } from '../../actors/node/ingress/holds/hold-lines.ts';
 import { createAuthority } from '../actors/api/certificates.ts';
 import { createIngressScene, ingress, leading } from '../actors/node/ingress/ingress-scene.ts';
 import { somePorts } from '../some-ports.ts';
 
-const [requests = 20_000, hosts = 1_000] = process.argv.slice(2).map(Number);
-const ROUNDS = 3;
+const [requests = 20_000, hosts = 1_000, rounds = 3] = process.argv.slice(2).map(Number);
 const CLIENTS = 32;
 const HOST = '127.0.0.1';
 /** The kernel counts CPU time in hundredths of a second. */
@@ -88,15 +89,26 @@ const served = await scene.serve(ingress('all', site));
 if (!served.ok) throw served.error;
 
 const directory = mkdtempSync(join(tmpdir(), 'by-hand-'));
-const [port] = (await somePorts(1)) as [number];
+const [port, plainPort] = (await somePorts(2)) as [number, number];
 writeFileSync(join(directory, 'haproxy.cfg'), byHand(port, (pod.address() as AddressInfo).port));
 writeFileSync(join(directory, 'hosts.map'), names.map((name) => `${name} pod\n`).join(''));
-const hand = spawn('haproxy', ['-f', 'haproxy.cfg'], {
-  cwd: directory,
-  stdio: 'ignore',
-  // A session of its own, as ours has: the kernel shares processors among sessions.
-  detached: true,
-});
+// Each has a session of its own, as ours has: the kernel shares processors among sessions.
+const startIn = (cwd: string): ChildProcess =>
+  spawn('haproxy', ['-f', 'haproxy.cfg'], { cwd, stdio: 'ignore', detached: true });
+const hand = startIn(directory);
+
+const plainDirectory = mkdtempSync(join(tmpdir(), 'without-holds-'));
+for (const name of readdirSync(scene.directory).filter((one) => /\.(map|pem|list)$/.test(one)))
+  copyFileSync(join(scene.directory, name), join(plainDirectory, name));
+const ofHolds = [...holdLines(''), ...STREAM_RULES, 'option abortonclose', 'lua-load hold.lua'];
+const plainLines = readFileSync(join(scene.directory, 'haproxy.cfg'), 'utf8')
+  .split('\n')
+  .filter((line) => !ofHolds.includes(line.trim()) && !line.includes(`:${scene.httpsPort} `))
+  .map((line) =>
+    line.replace(scene.directory, plainDirectory).replace(`:${scene.httpPort} `, `:${plainPort} `),
+  );
+writeFileSync(join(plainDirectory, 'haproxy.cfg'), plainLines.join('\n'));
+const plain = startIn(plainDirectory);
 
 interface Cost {
   readonly cpuUs: number;
@@ -108,7 +120,7 @@ async function cost(of: string, at: number): Promise<Cost> {
   await ask(at, requests);
   const tookMs = performance.now() - startMs;
   return {
-    cpuUs: Math.round(((spentMs(of) - beforeMs) * 1_000) / requests),
+    cpuUs: Math.round(((spentMs(of) - beforeMs) * 10_000) / requests) / 10,
     perSecond: Math.round((requests * 1_000) / tookMs),
   };
 }
@@ -116,15 +128,27 @@ async function cost(of: string, at: number): Promise<Cost> {
 /** The minimum of all rounds, because other programs can only add to the cost. */
 const best = (costs: readonly Cost[]): Cost => costs.toSorted((a, b) => a.cpuUs - b.cpuUs)[0]!;
 
-const [ours, hands]: [Cost[], Cost[]] = [[], []];
+const [ours, hands, plains]: [Cost[], Cost[], Cost[]] = [[], [], []];
 await ask(scene.httpPort, 1_000);
 await ask(port, 1_000);
-for (let round = 0; round < ROUNDS; round++) {
+await ask(plainPort, 1_000);
+for (let round = 0; round < rounds; round++) {
   ours.push(await cost(scene.directory, scene.httpPort));
+  plains.push(await cost(plainDirectory, plainPort));
   hands.push(await cost(directory, port));
 }
-const figures = { hosts, requests, ingress: best(ours), byHand: best(hands) };
+const ratios = ours.map(({ cpuUs }, round) => cpuUs / plains[round]!.cpuUs).sort((a, b) => a - b);
+const holdsPercent = Math.round((ratios[Math.floor(rounds / 2)]! - 1) * 1_000) / 10;
+const figures = {
+  hosts,
+  requests,
+  ingress: best(ours),
+  withoutHolds: best(plains),
+  holdsPercent,
+  byHand: best(hands),
+};
 process.stdout.write(`${JSON.stringify(figures)}\n`);
 hand.kill();
+plain.kill();
 await scene.close();
-rmSync(directory, { recursive: true });
+for (const own of [directory, plainDirectory]) rmSync(own, { recursive: true });

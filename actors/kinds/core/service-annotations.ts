@@ -1,4 +1,4 @@
-// Skein's annotations of a Service: a virtual IP for a headless Service, DNS aliases, and the use of unready pods. Pure.
+// Skein's annotations of a Service: a virtual IP, DNS aliases, the use of unready pods, and holds of requests. Pure.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 
@@ -9,6 +9,13 @@ const DNS_ALIASES = 'skein.dev/dns-aliases';
 
 const UNREADY_FALLBACK = 'skein.dev/unready-fallback';
 
+/** How long requests may wait while the Service's last pod is replaced. */
+export const HOLD_SECONDS = 'skein.dev/hold-seconds';
+/** The Services after whose planned stop this Service's pods are replaced, while requests still wait. */
+export const RESTART_WITH = 'skein.dev/restart-with';
+
+export const DEFAULT_HOLD_SECONDS = 30;
+export const HOLD_SECONDS_LIMIT = 300;
 const ALIASES_LIMIT = 64;
 /** With `ndots:5`, musl does not apply the search path to a name with more labels. */
 export const ALIAS_LABELS_LIMIT = 5;
@@ -76,8 +83,22 @@ export const dnsAliasesOf = (service: Readonly<Service>): readonly string[] => [
   ),
 ];
 
+/** Undefined unless the Service has a valid annotation. */
+export function holdSecondsOf({ metadata }: Readonly<Service>): number | undefined {
+  const text = metadata?.annotations?.[HOLD_SECONDS] ?? '';
+  return /^\d+$/.test(text) && Number(text) <= HOLD_SECONDS_LIMIT ? Number(text) : undefined;
+}
+
+export const restartsWith = (service: Readonly<Service>): readonly string[] =>
+  listIn(service, RESTART_WITH);
+
 export function annotationWarnings(service: Readonly<Service>): readonly string[] {
   const found: string[] = [];
+  const seconds = service.metadata?.annotations?.[HOLD_SECONDS];
+  if (seconds !== undefined && holdSecondsOf(service) === undefined)
+    found.push(
+      `annotation ${HOLD_SECONDS} is ignored: ${JSON.stringify(seconds.slice(0, 20))} is no whole number from 0 to ${HOLD_SECONDS_LIMIT}`,
+    );
   const value = service.metadata?.annotations?.[VIRTUAL_IP] ?? 'false';
   if (value !== 'false' && !wantsVirtualIp(service)) {
     const why =

@@ -2,7 +2,7 @@
 // after deleted ones.
 //
 //   pod bound to this node --> pod actor --> status written
-//   pod deleted: grace period --> containers ended --> last status written --> directory removed --> object removed
+//   pod deleted: drain, grace period --> containers ended --> last status written --> directory removed --> object removed
 //   object removed, or bound to another node --> containers ended --> directory removed
 
 import { unreachable, type Actor, type Result } from '../../../runtime/index.ts';
@@ -12,12 +12,13 @@ import { CLUSTER_DOMAIN } from '../../objects/routing/cluster-addresses.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectChange } from '../../objects/objects.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
-import { isPodServed } from '../../objects/routing/service-slices.ts';
 import type { ContainerDriver } from './driver/container-driver.ts';
 import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import {
   caughtUp,
+  handlePodDeleted,
+  handlePodDrained,
   handlePodGone,
   leave,
   handlePodLeft,
@@ -61,7 +62,7 @@ import { findPods, podUidOf, withChange, type DriverChange } from './found-pods.
 import { admissionFailure, predatesAdoption } from './containers-adoption.ts';
 import { podActor } from './pod/pod-actor.ts';
 import { initialLifecycle, type FoundPod } from './pod/pod-adoption.ts';
-import { graceMsOf, isServing, type PodLifecycle } from './pod/pod-state.ts';
+import { isServing, type PodLifecycle } from './pod/pod-state.ts';
 import { createStartQueue } from './pod/start-queue.ts';
 import {
   withActualResources,
@@ -189,6 +190,8 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: ActorCo
       }
       if (state.pendingEvents.length > 0) flushSoon(state, ctx);
       return;
+    case 'drained':
+      return handlePodDrained(state, message.uid, message.outcome);
     case 'leave':
       return leave(state, message.uid, ctx);
     case 'left':
@@ -356,11 +359,7 @@ function podChanged(state: ContainersState, change: ObjectChange, ctx: ActorCont
   restoreReadiness(state, [object], ctx);
   entry.ref.tell({ type: 'pod-changed', pod: withActualResources(object, entry.given) });
   resizePod(state, object, driverOf(state, object), ctx);
-  if (object.metadata.deletionTimestamp !== undefined) {
-    const isServed = isPodServed(state.objects.view, uid);
-    const event = { type: 'end', graceMs: graceMsOf(object), isServed } as const;
-    entry.ref.tell({ type: 'happened', event });
-  }
+  if (object.metadata.deletionTimestamp !== undefined) handlePodDeleted(state, entry, object, ctx);
 }
 
 function lifecycleChanged(

@@ -1,7 +1,8 @@
-// Pod cleanup: releases pods that have terminated, and removes orphans that are no longer in the store.
+// The end of pods: drains and stops deleted ones, releases those that have terminated, and removes orphans.
 
 import { ok, type Result } from '../../../runtime/index.ts';
 import { allocationKey, releaseTransaction } from '../../objects/scheduling/allocation.ts';
+import { isPodServed } from '../../objects/routing/service-slices.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isStaticUid } from '../../kinds/pod/mirror-pod.ts';
 import { endPod } from './found-pods.ts';
@@ -10,11 +11,50 @@ import type { FoundPod } from './pod/pod-adoption.ts';
 import { graceMsOf } from './pod/pod-state.ts';
 import { releaseAllocation } from './containers-allocation.ts';
 import { hasEnded, isHere, retryMs, RETRY_LIMIT_MS } from './containers-state.ts';
-import type { ContainersState, ActorContext } from './containers-state.ts';
+import type { ContainersState, ActorContext, PodEntry } from './containers-state.ts';
 
 const ORPHAN_RETRY_MS = 30_000;
 /** As in the kubelet. The replacement of a pod that was deleted by force may already run. */
 const FORCED_GRACE_MS = 2_000;
+
+function stopDeleted(entry: PodEntry, pod: Stored<'Pod'>, isServed: boolean): void {
+  entry.deletion = 'stopping';
+  entry.ref.tell({ type: 'happened', event: { type: 'end', graceMs: graceMsOf(pod), isServed } });
+}
+
+/** The pod runs on until its requests have ended, and then has its whole grace period to stop. */
+export function handlePodDeleted(
+  state: ContainersState,
+  entry: PodEntry,
+  pod: Stored<'Pod'>,
+  ctx: ActorContext,
+): void {
+  const { uid } = pod.metadata;
+  const { deletion, lifecycle } = entry;
+  const graceMs = graceMsOf(pod);
+  // Only a deletion with a shorter grace period ends a drain.
+  if (typeof deletion === 'object' && graceMs >= deletion.draining) return;
+  const mayDrain =
+    (deletion ?? lifecycle.ending ?? lifecycle.shutdown) === undefined && graceMs > 0;
+  const drained = mayDrain ? state.drain?.(pod) : undefined;
+  if (drained === undefined) return stopDeleted(entry, pod, isPodServed(state.objects.view, uid));
+  entry.deletion = { draining: graceMs };
+  ctx.run(
+    async () => ok(await drained),
+    (outcome) => ({ type: 'drained', uid, outcome }),
+  );
+}
+
+export function handlePodDrained(
+  state: ContainersState,
+  uid: string,
+  outcome: Result<boolean>,
+): void {
+  const entry = state.pods.get(uid);
+  const pod = state.objects.view.getByUid('Pod', uid);
+  if (entry === undefined || pod === undefined) return;
+  stopDeleted(entry, pod, !(outcome.ok && outcome.value));
+}
 
 /** The pod was force-deleted or is bound elsewhere, so it must no longer run here. */
 export function handlePodGone(

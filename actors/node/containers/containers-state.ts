@@ -54,6 +54,7 @@ export type ContainersMessage =
       readonly outcome: Result<unknown>;
     }
   | { readonly type: 'events-written'; readonly outcome: Result<unknown> }
+  | { readonly type: 'drained'; readonly uid: string; readonly outcome: Result<boolean> }
   | { readonly type: 'leave'; readonly uid: string }
   | { readonly type: 'left'; readonly uid: string; readonly outcome: Result<unknown> }
   | { readonly type: 'free-room' }
@@ -113,6 +114,11 @@ export interface ContainersArgs {
   readonly store: Pick<Store, 'barrier'> & { readonly view: Pick<StoreView, 'get'> };
   /** The static pods of this peer; absent when there are none. */
   readonly staticPods?: StaticPodSource;
+  /**
+   * Lets the requests to a deleted pod end, within its grace period. Resolves with whether new connections need no more
+   * time to go elsewhere. Undefined if there is nothing to wait for.
+   */
+  readonly drain?: (pod: Stored<'Pod'>) => Promise<boolean> | undefined;
   /** Called for every pod on this node as soon as its readiness is known; often called again without a change. */
   readonly reportServing: (uid: string, isServing: boolean) => void;
 }
@@ -124,6 +130,8 @@ export interface PodEntry {
   lifecycle: PodLifecycle;
   /** The pod was deleted from the store, or is bound elsewhere. */
   isGone: boolean;
+  /** Set once the pod is deleted. `draining` has the grace period within which its requests may end. */
+  deletion?: { readonly draining: number } | 'stopping';
   /** Whether the pod is being removed from this peer. */
   isLeaving: boolean;
   given: ActualResources;

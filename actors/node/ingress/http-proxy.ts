@@ -2,6 +2,7 @@
 
 import type { Result } from '../../../runtime/index.ts';
 import type { HostResolver } from './external-hosts.ts';
+import type { WorkerActivity } from './proxy-activity.ts';
 import type { ProxySite } from './proxy-site.ts';
 import type { TrafficTotals } from './proxy-traffic.ts';
 
@@ -24,6 +25,10 @@ export interface HttpProxy {
   readonly workerUid?: () => number | undefined;
   /** The requests of each Service since this peer started. Never fails: without an answer, the totals stay the same. */
   readonly traffic?: () => Promise<TrafficTotals>;
+  /** What is happening in these sections, the newest worker first. Undefined while the proxy does not answer. */
+  readonly activity?: (
+    sections: readonly string[],
+  ) => Promise<readonly WorkerActivity[] | undefined>;
   /** Calls back when the proxy exits unexpectedly. Returns a function that unsubscribes. */
   readonly onEnd: (ended: () => void) => () => void;
   /** Stops the proxy if it is running. Requests in flight are completed, and awaited for `drainTimeoutMs`. */

@@ -8,29 +8,22 @@ import { ok, unreachable, type Actor, type Context, type Result } from '../../..
 import { challengeResponses } from '../../objects/ingress/acme-challenges.ts';
 import { readClaimRecords } from '../../objects/ingress/claims.ts';
 import { readIngressConfig } from '../../objects/ingress/nginx/zone-config.ts';
-import { createPacedTable, type PacedTable } from '../../objects/ingress/paced-table.ts';
+import { createPacedTable } from '../../objects/ingress/paced-table.ts';
 import type { Rejection } from '../../objects/ingress/rejections.ts';
-import {
-  httpRouteSteps,
-  type RouteTable,
-  type TableSteps,
-} from '../../objects/ingress/route-table.ts';
+import { httpRouteSteps, type TableSteps } from '../../objects/ingress/route-table.ts';
 import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
 import type { IngressReadiness } from '../../objects/ingress/ingress-readiness.ts';
 import { withProbeResponse } from '../../objects/global-dns/public-addresses.ts';
-import type { AddressSource } from '../../objects/routing/own-addresses.ts';
 import { networkOf } from '../../objects/routing/zone-network.ts';
 import {
   topologyZoneOf,
   createEndpointHealthTracker,
   nodeHealthOf,
-  type EndpointHealthTracker,
 } from '../routing/endpoint-health.ts';
 import { externalUses, resolveHosts, unreachableUses } from './external-hosts.ts';
-import type { ExternalUse, HostAddresses } from './external-hosts.ts';
-import type { HttpProxy } from './http-proxy.ts';
-import { watchChanges, type IngressDependencies, type PendingChanges } from './ingress-changes.ts';
-import { serversOf, type ServerReachability } from './proxy-servers.ts';
+import { watchChanges, type PendingChanges } from './ingress-changes.ts';
+import type { IngressMessage, IngressOptions, IngressState } from './ingress-state.ts';
+import { serversOf } from './proxy-servers.ts';
 import { portMark, portOfMark, siteOf, type ProxyServer } from './proxy-site.ts';
 import {
   currentStatus,
@@ -51,69 +44,6 @@ const POLL_INTERVAL_MS = 60_000;
 /** How long a shutdown waits for the requests in progress. */
 const DRAIN_TIMEOUT_MS = 10_000;
 const RESOLVE_INTERVAL_MS = 30_000;
-
-export interface IngressOptions
-  extends IngressDependencies, Pick<ServerReachability, 'listenerOf'> {
-  readonly proxy: HttpProxy;
-  /** The proxy must listen at a floating address as soon as the machine gets it. */
-  readonly machine?: Pick<AddressSource, 'watch'>;
-  /** `readiness` is undefined if there is nothing to serve. */
-  readonly report: (readiness: IngressReadiness | undefined) => void;
-}
-
-export type IngressMessage =
-  | { readonly type: 'changed' }
-  | { readonly type: 'settled' }
-  | { readonly type: 'reconcile' }
-  | { readonly type: 'ended' }
-  /** The peer stops. `done` is called when the proxy has only servers that it reaches without the peer. */
-  | { readonly type: 'depart'; readonly done: () => void }
-  /** The machine shuts down. `done` is called when the proxy has closed its ports and finished its requests. */
-  | { readonly type: 'close'; readonly done: () => void }
-  | { readonly type: 'resolve' }
-  | { readonly type: 'resolved'; readonly outcome: Result<HostAddresses> }
-  | { readonly type: 'served'; readonly outcome: Result<void> };
-
-interface IngressState extends IngressOptions {
-  readonly endpointHealth: EndpointHealthTracker;
-  readonly changes: PendingChanges;
-  /** The backend servers, by NAMESPACE/NAME of their Service, then by backend. */
-  readonly servers: Map<string, Map<string, readonly ProxyServer[]>>;
-  externals: readonly ExternalUse[];
-  hostAddresses: HostAddresses;
-  isResolving: boolean;
-  /**
-   * The ids (marks) of the configuration parts that the proxy rejected, kept for as long as an object still requests
-   * them.
-   */
-  refused: Set<string>;
-  rejections: readonly Rejection[];
-  /** Ports that other programs have bound, with the reason for each. */
-  readonly taken: Map<number, string>;
-  /** Why the proxy last rejected something. A port is retried repeatedly, but logged once. */
-  logged: string;
-  readonly stops: readonly (() => void)[];
-  readonly paced: PacedTable;
-  /** The table that was last served. */
-  routes: RouteTable | undefined;
-  isSettling: boolean;
-  isServing: boolean;
-  /** Whether something changed while the previous update was being applied. */
-  isStale: boolean;
-  /** The status that was last reported. */
-  lastReported: string;
-  /** Whether the proxy was serving at the last update, and has not exited since. */
-  isAnswering: boolean;
-  /** Whether the proxy might be running; a previous run of this peer may have left one. */
-  mayRun: boolean;
-  /** Consecutive failed updates. */
-  failures: number;
-  /** When the proxy last exited unexpectedly, on the monotonic clock. */
-  endedAtMs: number;
-  isClosed: boolean;
-  /** Set once the peer stops. */
-  departed: (() => void) | undefined;
-}
 
 type Ctx = Context<IngressMessage>;
 
@@ -159,6 +89,8 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       endedAtMs: -Infinity,
       isClosed: false,
       departed: undefined,
+      flushes: [],
+      flushing: [],
     };
     noted();
     return state;
@@ -193,6 +125,10 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
         state.isClosed = true;
         reconcile(state, ctx);
         break;
+      case 'flush':
+        state.flushes.push(message.done);
+        reconcile(state, ctx);
+        break;
       case 'resolve':
         resolve(state, ctx);
         break;
@@ -206,6 +142,8 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
         break;
       case 'served':
         state.isServing = false;
+        if (message.outcome.ok) for (const done of state.flushing) done();
+        state.flushing = [];
         handleServed(state, message.outcome, ctx);
         if (state.isStale) reconcile(state, ctx);
         break;
@@ -264,8 +202,11 @@ function serve(state: IngressState, ctx: Ctx): void {
   ];
   state.isServing = true;
   state.mayRun = true;
+  state.flushing = state.flushes.splice(0);
+  state.holds?.show(routes, site.sections);
+  const maps = { ...site.maps, holds: state.holds?.entries() ?? {} };
   ctx.run(
-    () => proxy.serve(site),
+    () => proxy.serve({ ...site, maps }),
     (outcome) => ({ type: 'served', outcome }),
   );
 }
@@ -304,6 +245,8 @@ function known(state: IngressState, backend: HttpBackend): readonly ProxyServer[
 
 /** There is nothing to serve: stops the proxy, which frees its ports for other programs. */
 function stopProxy(state: IngressState, ctx: Ctx): void {
+  state.holds?.show(undefined, []);
+  for (const done of state.flushes.splice(0)) done();
   if (!state.mayRun) return;
   state.mayRun = false;
   state.isServing = true;

@@ -2,20 +2,35 @@
 
 import { TLS_PORT, wildcardOf, type ListenPort } from '../../objects/ingress/http-routes.ts';
 import { clientLines, connectionLines } from './client-lines.ts';
-import { HASHING } from './proxy-lines.ts';
+import {
+  HOLD_SCRIPT,
+  HOLD_SCRIPT_FILE,
+  HOLD_TABLES,
+  holdLines,
+  LATE_MAP,
+  STREAM_RULES,
+  UNAVAILABLE_PAGE,
+} from './holds/hold-lines.ts';
 import {
   AUTH_SOCKET,
   SCRIPT,
   SCRIPT_FILE,
   scriptLines,
-  scriptSettings,
   SELF_SOCKET,
+  withScriptSettings,
 } from './proxy-script.ts';
-import { digest, mapFile, pemFile, quoted } from './proxy-text.ts';
-import { certificateFile, parseSiteName, type ProxyServer } from './proxy-site.ts';
+import { mapFile, pemFile, quoted } from './proxy-text.ts';
+import { certificateFile, parseSiteName } from './proxy-site.ts';
 import { isStreamListener, STREAM_DEFAULTS, streamParts, webSocket } from './proxy-streams.ts';
-import { LATENCY_MAP, LATENCY_MAP_TEXT, LATENCY_RULES, LATENCY_TABLE } from './proxy-traffic.ts';
-import { hasExact, MAPS, slotName, type LoadedSection, type LoadedSite } from './proxy-update.ts';
+import {
+  ARRIVAL_RULE,
+  LATENCY_MAP,
+  LATENCY_MAP_TEXT,
+  LATENCY_RULES,
+  LATENCY_TABLE,
+} from './proxy-traffic.ts';
+import { hasExact, MAPS, type LoadedSection, type LoadedSite } from './proxy-update.ts';
+import { sectionText } from './section-text.ts';
 
 /** Where a proxy listens and keeps its files. */
 export interface ProxyEnvironment {
@@ -88,6 +103,8 @@ export function filesOf(
       (pem) => [pemFile(pem), pem] as const,
     ),
     [SCRIPT_FILE, SCRIPT],
+    [HOLD_SCRIPT_FILE, HOLD_SCRIPT],
+    [LATE_MAP, ''],
     [LATENCY_MAP, LATENCY_MAP_TEXT],
     ...doors
       .filter(({ type }) => type === 'https' || type === 'tls')
@@ -108,6 +125,7 @@ export function filesOf(
 function configuration(site: LoadedSite, environment: ProxyEnvironment): readonly string[] {
   const { user } = environment;
   const { options } = site;
+  const canHold = site.maps.holds !== undefined;
   const rules = site.sections.flatMap(({ lines }) => lines);
   const userlists = new Map(site.sections.map(({ userlist = [] }) => [userlist[0], userlist]));
   const longest = site.sections.reduce(
@@ -133,8 +151,10 @@ function configuration(site: LoadedSite, environment: ProxyEnvironment): readonl
     `  tune.bufsize ${options.headerBytes + REWRITE_BYTES}`,
     `  tune.maxrewrite ${REWRITE_BYTES}`,
     `  tune.http.maxhdr ${HEADER_COUNT_LIMIT}`,
-    ...scriptSettings(rules),
-    ...scriptLines(rules),
+    ...withScriptSettings([
+      ...scriptLines(rules),
+      ...(canHold ? [`  lua-load ${HOLD_SCRIPT_FILE}`] : []),
+    ]),
     '  tune.ssl.default-dh-param 2048',
     ...[...userlists.values()].flat(),
     'defaults',
@@ -143,6 +163,9 @@ function configuration(site: LoadedSite, environment: ProxyEnvironment): readonl
     '  option redispatch 1',
     // A pod may exit while a request to it is in flight.
     '  retry-on conn-failure empty-response',
+    // A waiting request whose client has left is not sent, because the client may send it again.
+    '  option abortonclose',
+    `  ${UNAVAILABLE_PAGE}`,
     '  timeout connect 5s',
     `  timeout http-request ${options.headerSeconds}s`,
     `  timeout http-keep-alive ${options.keepAliveSeconds}s`,
@@ -156,15 +179,24 @@ function configuration(site: LoadedSite, environment: ProxyEnvironment): readonl
       ? [
           'frontend auth',
           `  bind ${AUTH_SOCKET} ${ownSocket(environment)}`,
+          `  ${ARRIVAL_RULE}`,
           '  http-request set-var(txn.section) req.hdr(x-skein-section)',
           '  http-request del-header x-skein-section',
           '  use_backend %[var(txn.section)]',
         ]
       : []),
     ...LATENCY_TABLE,
+    ...HOLD_TABLES,
     'backend nothing',
     '  http-request return status 404 content-type text/plain string "Nothing is served at this address.\\n"',
-    ...site.sections.filter(({ isStream }) => isStream !== true).flatMap(sectionText),
+    ...site.sections
+      .filter(({ isStream }) => isStream !== true)
+      .flatMap((section) => [
+        ...sectionText(section),
+        ...(canHold && section.services?.length ? holdLines(section.serverOptions) : []).map(
+          (line) => `  ${line}`,
+        ),
+      ]),
     ...STREAM_DEFAULTS,
     ...streamParts({
       ...site,
@@ -321,6 +353,7 @@ function frontend(site: LoadedSite, environment: ProxyEnvironment): readonly str
     ...doors.flatMap((listener) => httpListener(listener, site, environment)),
     ...(hasSelf ? [self] : []),
     ...connectionLines(site.options),
+    ...STREAM_RULES,
     ...LATENCY_RULES,
     // Paths with dot segments resolve to a different path than the one that selects the route.
     String.raw`http-request deny deny_status 400 if { path -m sub /. %2e %2E } { path,url_dec -m reg (^|/)\.\.?(/|$) }`,
@@ -335,39 +368,4 @@ function frontend(site: LoadedSite, environment: ProxyEnvironment): readonly str
     ...clientLines(site.options, doors, hasSelf ? `{ so_id ${SELF_SOCKET_ID} }` : undefined),
     ...sectionChoice(site),
   ];
-}
-
-/** A server has 16 points on the hash ring for each unit of weight. */
-const HASH_WEIGHT = 16;
-/** HAProxy multiplies an id by 4,096 in 32 bits. */
-const ID_LIMIT = 2 ** 20 - 1;
-
-/** A server's position on the hash ring follows from its id, which must therefore be the same on every machine. */
-function hashIds(slots: LoadedSection['slots']): ReadonlyMap<ProxyServer | undefined, number> {
-  const servers = new Map<number, ProxyServer>();
-  const keyOf = ({ address, port }: ProxyServer): string => digest(`${address} ${port}`);
-  const filled = slots.filter((slot) => slot !== undefined);
-  for (const server of filled.toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))) {
-    let id = (parseInt(keyOf(server), 16) % ID_LIMIT) + 1;
-    while (servers.has(id)) id = (id % ID_LIMIT) + 1;
-    servers.set(id, server);
-  }
-  return new Map([...servers].map(([id, server]) => [server, id]));
-}
-
-export function sectionText({
-  name,
-  lines,
-  serverOptions,
-  slots,
-}: LoadedSection): readonly string[] {
-  const ids = lines.includes(HASHING) ? hashIds(slots) : undefined;
-  const server = (slot: LoadedSection['slots'][number], i: number): string => {
-    const { address = '127.0.0.1', port = 1, weight = 1 } = slot ?? {};
-    const at = address.includes(':') ? `[${address}]` : address;
-    const state = slot === undefined ? ' disabled' : '';
-    const share = ids?.has(slot) ? `${HASH_WEIGHT} id ${ids.get(slot)}` : weight;
-    return `server ${slotName(i)} ${at}:${port} weight ${share}${serverOptions}${state}`;
-  };
-  return [`backend ${name}`, ...[...lines, ...slots.map(server)].map((line) => `  ${line}`)];
 }

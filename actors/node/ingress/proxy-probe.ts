@@ -1,6 +1,6 @@
 // A configuration that only tests parts of a site, each in a section of its own, so that one run of HAProxy finds many faults. Pure.
 
-import { sectionText } from './proxy-files.ts';
+import { sectionText } from './section-text.ts';
 import { scriptLines } from './proxy-script.ts';
 import { patternWord } from './proxy-text.ts';
 import { certificateFile, certificateMark, patternMark } from './proxy-site.ts';

@@ -16,11 +16,16 @@ export const scriptLines = (lines: readonly string[]): readonly string[] =>
     ? [`  lua-load-per-thread ${SCRIPT_FILE}`]
     : [];
 
-/** HAProxy 3.2 warns unless this setting precedes the script, and older releases reject it. */
-export const scriptSettings = (lines: readonly string[]): readonly string[] =>
-  scriptLines(lines).length === 0
+/** HAProxy 3.2 warns unless this setting precedes the scripts, and older releases reject it. */
+export const withScriptSettings = (loads: readonly string[]): readonly string[] =>
+  loads.length === 0
     ? []
-    : ['  .if version_atleast(3.2)', '  tune.lua.bool-sample-conversion normal', '  .endif'];
+    : [
+        '  .if version_atleast(3.2)',
+        '  tune.lua.bool-sample-conversion normal',
+        '  .endif',
+        ...loads,
+      ];
 
 /** Aborts a request body beyond `txn.body_limit` bytes, and a transfer after `txn.time_limit` milliseconds. */
 const LIMITS = String.raw`

@@ -88,11 +88,15 @@ function remoteServers(
   );
   if (zones.length === 0 || !isUsable) return [];
   const clusterIP = service.spec?.clusterIP ?? 'None';
+  const aliases = clusterIP === 'None' ? remoteZones!.aliases(service) : [];
+  // The aliases follow a zone's report a moment later, so they may disagree with it.
+  const hasReady = aliases.some(({ isReady }) => isReady);
   const listeners =
     clusterIP === 'None'
-      ? remoteZones!.aliases(service).flatMap(({ isReady, addresses, ports }) => {
+      ? aliases.flatMap(({ zone, isReady, addresses, ports }) => {
           const port = ports.find(({ name }) => name === route.portName)?.port;
-          return isReady && port !== undefined
+          const isUsed = hasReady ? isReady : zones.some(({ name }) => name === zone);
+          return isUsed && port !== undefined
             ? listenerOf({ ...backend, port }, addresses[0]!)
             : [];
         })

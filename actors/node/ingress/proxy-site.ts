@@ -38,6 +38,8 @@ export interface ProxySection {
   readonly lines: readonly string[];
   /** `NAMESPACE/SERVICE` in the request metrics; absent if the section's requests are not counted. */
   readonly service?: string;
+  /** `NAMESPACE/SERVICE` of each Service that gets its requests. Absent for streams, and in a proxy that 0.4.0 started. */
+  readonly services?: readonly string[];
   /** Whether the backend carries TCP streams rather than HTTP requests. */
   readonly isStream?: boolean;
   /** The options after each server's address. */
@@ -71,6 +73,8 @@ export interface ProxySite {
     readonly challenges: Entries;
     /** Hosts that are redirected to HTTPS; absent if no section looks them up. */
     readonly secured?: Entries;
+    /** The sections whose requests wait: see holds/hold-lines.ts. Absent if the proxy cannot hold requests. */
+    readonly holds?: Entries;
   };
   /** The default backend, for unmatched requests at the standard ports; undefined for 404. */
   readonly fallback: string | undefined;
@@ -176,6 +180,7 @@ export function siteOf(
       ...maps,
       hosts: Object.fromEntries(hosts.map((hostPort) => [siteName(hostPort), siteName(hostPort)])),
       challenges,
+      holds: {},
       ...(secured.length > 0 && {
         secured: Object.fromEntries(secured.map((host) => [host, '1'])),
       }),
@@ -210,6 +215,9 @@ function wantedSection(name: string, use: SectionUse, authSection?: string): Wan
       ...sectionLines(settings, authSection),
       ...(externalHost === undefined ? [] : LOOP_LINES),
     ],
+    services: backends
+      .filter((backend) => backend.externalHost === undefined)
+      .map(({ namespace, service }) => `${namespace}/${service}`),
     serverOptions: serverWords(settings, externalHost),
     ...(basicAuth && { userlist: userlistLines(basicAuth) }),
     ...(backendTls && { pems: [backendTls.authority ?? [], backendTls.pem ?? []].flat() }),

@@ -21,9 +21,11 @@ export const LATENCY_MAP_TEXT: string = BOUNDS_MS.map(
   (bound, i) => `${(BOUNDS_MS[i - 1] ?? -1) + 1}:${bound} ${i}\n`,
 ).join('');
 
+export const ARRIVAL_RULE = 'http-request set-var(txn.began) date(0,ms)';
+
 /** The first rules of the HTTP frontend. Routes use the counter `sc0` for their rate limits. */
 export const LATENCY_RULES: readonly string[] = [
-  'http-request set-var(txn.began) date(0,ms)',
+  ARRIVAL_RULE,
   `http-response set-var(txn.bucket) date(0,ms),sub(txn.began),map_int(${LATENCY_MAP},${BOUNDS_MS.length})`,
   `http-response track-sc1 be_name,concat(/,txn.bucket) table ${TABLE}`,
 ];

@@ -32,7 +32,7 @@ export interface ProxyUpdate {
 }
 
 /** The maps, in the order in which they are updated. */
-export const MAPS = ['secured', 'exact', 'prefix', 'hosts', 'challenges'] as const;
+export const MAPS = ['secured', 'exact', 'prefix', 'hosts', 'challenges', 'holds'] as const;
 
 /** With more commands than this, a reload is faster. */
 const COMMANDS_LIMIT = 2_000;
@@ -40,7 +40,12 @@ const COMMANDS_LIMIT = 2_000;
 const TEXT_LIMIT_BYTES = 15_000;
 const MIN_SLOTS = 4;
 
-export function updateOf(running: LoadedSite | undefined, site: ProxySite): ProxyUpdate {
+/** The slots in `busy`, as `SECTION/SLOT`, get no other server. */
+export function updateOf(
+  running: LoadedSite | undefined,
+  site: ProxySite,
+  busy: ReadonlySet<string> = new Set(),
+): ProxyUpdate {
   const fresh: ProxyUpdate = {
     next: { ...site, sections: site.sections.map(withSpareSlots) },
     commands: undefined,
@@ -55,7 +60,7 @@ export function updateOf(running: LoadedSite | undefined, site: ProxySite): Prox
   const ends: ProxyCommand[] = [];
   for (const section of running.sections) {
     // An unused section stays, without servers, until the next reload.
-    const slots = assignSlots(section.slots, wanted.get(section.name)?.servers ?? []);
+    const slots = assignSlots(section, wanted.get(section.name)?.servers ?? [], busy);
     if (slots === undefined) return fresh;
     // Commands cannot change the ids of servers.
     const isHashed = wanted.has(section.name) && section.lines.includes(HASHING);
@@ -64,9 +69,11 @@ export function updateOf(running: LoadedSite | undefined, site: ProxySite): Prox
     for (const one of slotCommands(section, slots)) (isEnd(one) ? ends : commands).push(one);
   }
   for (const name of MAPS) {
-    for (const one of mapCommands(name, running.maps[name], site.maps[name])) commands.push(one);
+    for (const one of mapCommands(name, running.maps[name], site.maps[name]))
+      (isRelease(one) ? ends : commands).push(one);
   }
-  // These servers are removed only after the maps have changed, since paths were routed to them until now.
+  // These servers are removed only after the maps have changed, since paths were routed to them until now. Held
+  // requests are released last.
   for (const one of ends) commands.push(one);
   for (const [i, { secret, pem }] of site.certificates.entries()) {
     if (pem === running.certificates[i]!.pem) continue;
@@ -96,6 +103,7 @@ const frameOf = ({
   Object.keys(maps.hosts).some((host) => host.includes(':**.')),
   hasExact(maps),
   maps.secured === undefined,
+  maps.holds === undefined,
   // The rules for wildcard streams list the HTTP hosts that they must not match.
   streams.some(({ host }) => host === '' || host.startsWith('*')) && Object.keys(maps.hosts),
   certificates.map(({ secret, port, hosts }) => [secret, port, hosts]),
@@ -115,8 +123,9 @@ function withSpareSlots({ servers, ...section }: ProxySection): LoadedSection {
 
 /** Existing servers stay in their slots, and new servers take free slots. Undefined when there are too few slots. */
 function assignSlots(
-  slots: LoadedSection['slots'],
+  { name, slots }: LoadedSection,
   servers: readonly ProxyServer[],
+  busy: ReadonlySet<string>,
 ): LoadedSection['slots'] | undefined {
   const left = new Map(servers.map((server) => [`${server.address} ${server.port}`, server]));
   const retained = slots.map((slot) => {
@@ -126,13 +135,21 @@ function assignSlots(
     return server;
   });
   const added = [...left.values()];
-  const next = retained.map((server) => server ?? added.shift());
+  const next = retained.map(
+    (server, i) => server ?? (busy.has(`${name}/${slotName(i)}`) ? undefined : added.shift()),
+  );
   return added.length === 0 ? next : undefined;
 }
 
 const ANY = /^/;
 const END = 'state maint';
 const isEnd = ({ text }: ProxyCommand): boolean => text.endsWith(END);
+const isRelease = ({ text }: ProxyCommand): boolean =>
+  text.startsWith(`del map ${mapFile('holds')} `);
+
+/** The slots, as `SECTION/SLOT`, that get another server. */
+export const assignedSlots = ({ commands = [] }: ProxyUpdate): readonly string[] =>
+  commands.flatMap(({ text }) => /^set server (\S+) addr /.exec(text)?.[1] ?? []);
 
 function slotCommands(
   { name, slots: old }: LoadedSection,

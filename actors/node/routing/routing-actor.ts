@@ -80,6 +80,8 @@ export type RoutingMessage =
   | { readonly type: 'moved' }
   /** The peer stops. `done` is called when the kernel routes only to pods that it reaches without the peer. */
   | { readonly type: 'depart'; readonly done: () => void }
+  /** `done` is called when all changes so far have reached the listeners and the kernel. */
+  | { readonly type: 'flush'; readonly done: () => void }
   | {
       readonly type: 'opened';
       readonly slot: string;
@@ -114,8 +116,8 @@ interface RoutingState extends RoutingOptions {
   /** The ports that had several claimants at the last update of the kernel. */
   contested: readonly number[];
   isSettling: boolean;
-  /** Set while the routes are updated for the stop of the peer. */
-  departed: (() => void) | undefined;
+  /** Called when the pending changes have taken effect. */
+  readonly flushes: (() => void)[];
 }
 
 export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> = {
@@ -160,7 +162,7 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
       first: new Set(),
       notifyFirst: markSynced,
       isSettling: false,
-      departed: undefined,
+      flushes: [],
     };
     options.listeners.show(() =>
       listenerStatusesOf(state, kernel && ((route) => ownedFrontends(state, route))),
@@ -198,9 +200,13 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
         state.refreshPods?.();
         break;
       case 'depart':
-        state.departed = message.done;
+        state.flushes.push(message.done);
         state.endpointHealth.depart(state.podPaths);
         for (const service of allServices(state.view)) state.changes.services.add(service);
+        refresh(state, ctx);
+        break;
+      case 'flush':
+        state.flushes.push(message.done);
         refresh(state, ctx);
         break;
       case 'opened':
@@ -209,6 +215,10 @@ export const routingActor: Actor<RoutingMessage, RoutingState, RoutingOptions> =
         openQueued(state, ctx);
         if (state.first.delete(message.slot) && state.first.size === 0) state.notifyFirst();
         break;
+    }
+    if (state.flushes.length > 0 && state.changes.services.size === 0 && state.opening === 0) {
+      const waiting = state.flushes.splice(0);
+      void Promise.resolve(state.kernel?.settled()).then(() => waiting.forEach((done) => done()));
     }
     return state;
   },
@@ -249,9 +259,6 @@ function refresh(state: RoutingState, ctx: Ctx): void {
   for (const { old, next } of changes) syncKernelRoute(state, (next ?? old)!.key);
   if (pending.services.size > 0) return ctx.after('settled', 0, { type: 'settled' });
   if (state.isLoading) finishLoading(state);
-  if (state.departed !== undefined)
-    void Promise.resolve(state.kernel?.settled()).then(state.departed);
-  state.departed = undefined;
 }
 
 /** The first nftables write replaces the rules of the previous run, so it waits for all routes and their sockets. */

@@ -76,6 +76,8 @@ export type EndpointReport = z.infer<typeof reportSchema>;
 
 const recordSchema = z.object({
   ready: z.number(),
+  /** Without a ready pod: how many terminating ones still serve. Zones of 0.4.0 neither write nor read it. */
+  draining: z.number().optional(),
   endpoints: reportSchema.optional().catch(undefined),
 });
 type ServiceRecord = z.infer<typeof recordSchema>;

@@ -11,9 +11,11 @@ const QUERY_TIMEOUT_MS = 3_000;
 export const zoneQuery = z.object({
   /**
    * `failover` is about the zone, `budget` about a PodDisruptionBudget, `metrics` about an autoscaler's pods,
-   * `volumes` about a standby's snapshots, and `readiness` about the capacity and images for a failover.
+   * `volumes` about a standby's snapshots, and `readiness` about the capacity and images for a failover. `holds` passes
+   * `request` on to the proxies of the zone.
    */
-  query: z.enum(['failover', 'budget', 'metrics', 'volumes', 'schedule', 'readiness']),
+  query: z.enum(['failover', 'budget', 'metrics', 'volumes', 'schedule', 'readiness', 'holds']),
+  request: z.unknown().optional(),
   /** `schedule` asks for a vote that the home zone of this term may trigger the CronJobs that are due at this time. */
   term: z.int().optional(),
   dueMs: z.int().optional(),

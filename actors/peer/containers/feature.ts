@@ -4,7 +4,7 @@ import { formatHostPort } from '../../../mesh/index.ts';
 import type { ActorRef } from '../../../runtime/index.ts';
 import { isNodeReady, isNodeShuttingDown } from '../../kinds/core/node-status.ts';
 import { containersActor } from '../../node/containers/containers-actor.ts';
-import type { ContainersMessage } from '../../node/containers/containers-state.ts';
+import type { ContainersArgs, ContainersMessage } from '../../node/containers/containers-state.ts';
 import { createFencedDriver } from '../../node/containers/fencing/fenced-driver.ts';
 import { writerLeaseRules } from '../../node/containers/fencing/writer-lease.ts';
 import { reservationActor } from '../../node/containers/node-status/reservation-actor.ts';
@@ -22,14 +22,14 @@ import { supervision } from '../supervision.ts';
 
 export const containersFeature: Feature = {
   recordRules: () => writerLeaseRules,
-  start: ({ options, ports, parts, node, access }) => {
+  start: ({ options, ports, parts, node, access, holds }) => {
     const stop = async (): Promise<void> => {
       access?.runningPods.close();
       node?.devices?.close();
       await access?.driver.close();
     };
     if (node === undefined) return { stop };
-    const containers = spawnContainers(options, ports, parts, node);
+    const containers = spawnContainers(options, ports, parts, node, holds.drain);
     spawnPressure(options.name, ports, parts, node, containers);
     const { system, store, objects } = parts;
     const reservation = { name: options.name, store, objects, machine: ports.machine };
@@ -55,6 +55,7 @@ function spawnContainers(
   ports: PeerPorts,
   deps: OpenedParts,
   work: RunningNode,
+  drain: NonNullable<ContainersArgs['drain']>,
 ): ActorRef<ContainersMessage> {
   const { system, mesh, store, objects } = deps;
   const { addresses, driver, volumes, devices, hasClusterAddresses, fencing } = work;
@@ -94,6 +95,7 @@ function spawnContainers(
       ...(staticPods !== undefined && { staticPods }),
       objects,
       store,
+      drain,
       reportServing: (uid, isServing) => health.tell({ type: 'serves', uid, isServing }),
     },
     supervision,

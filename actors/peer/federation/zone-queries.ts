@@ -20,6 +20,7 @@ export function createQueryAnswerer({
   ports: { clock },
   measuring,
   ask,
+  holds,
 }: RunningPeer): (from: string, query: ZoneQuery) => Promise<unknown> {
   const { system, mesh, store, objects, federation } = parts;
   const { view: records } = store;
@@ -33,6 +34,7 @@ export function createQueryAnswerer({
   });
   return async (from, query) => {
     const { namespace, name, term = 0, dueMs = 0 } = query;
+    if (query.query === 'holds') return holds.answerZone(from, query.request);
     if (query.query === 'schedule')
       return {
         vote: await castScheduleVote(store, from, { namespace, term, dueMs }, clock.wallMs()),

@@ -2,7 +2,7 @@
 
 import type { ActorRef } from '../../../runtime/index.ts';
 import { ingressActor } from '../../node/ingress/ingress-actor.ts';
-import type { IngressMessage, IngressOptions } from '../../node/ingress/ingress-actor.ts';
+import type { IngressMessage, IngressOptions } from '../../node/ingress/ingress-state.ts';
 import { policyProblems } from '../../node/ingress/policy-problems.ts';
 import { remoteEnd } from '../../node/routing/federation/remote-policies.ts';
 import { createRemoteZones } from '../../node/routing/federation/remote-zones.ts';
@@ -24,6 +24,7 @@ import type { PolicyCheck } from '../../zone/ingress/ingress-events.ts';
 import type { Feature, RunningNode } from '../feature.ts';
 import type { OpenedParts } from '../../resources/peer-parts.ts';
 import { supervision } from '../supervision.ts';
+import { requestReports } from '../../resources/ingress/request-reports.ts';
 import { ingressSettings } from '../../resources/ingress/settings-resource.ts';
 
 /** Finds the network policies that keep the proxy from the pods of an Ingress. */
@@ -52,10 +53,13 @@ export const ingressFeature: Feature = {
     hostClaimsRule,
     ingressConfigRule,
   ],
-  start: ({ options, parts, node }) => {
-    const ingress = node && spawnIngress(options.name, parts, node);
+  start: ({ options, parts, node, holds }) => {
+    const ingress = node && spawnIngress(options.name, parts, node, holds);
+    if (ingress !== undefined)
+      holds.attach('ingress', (done) => ingress.tell({ type: 'flush', done }));
     return {
-      resources: [ingressSettings(parts.store)],
+      resources: [ingressSettings(parts.store), ...requestReports(holds.send)],
+      prepareStop: holds.close,
       ...(ingress !== undefined && {
         shutDown: () => new Promise((done) => ingress.tell({ type: 'close', done })),
         depart: () => new Promise((done) => ingress.tell({ type: 'depart', done })),
@@ -69,6 +73,7 @@ function spawnIngress(
   nodeName: string,
   { system, mesh, objects, store, federation }: OpenedParts,
   { proxy, addresses, listeners, hasClusterAddresses, podNetwork, nftables, status }: RunningNode,
+  holds: IngressOptions['holds'],
 ): ActorRef<IngressMessage> | undefined {
   if (proxy === undefined) return undefined;
   const identifyProxy = (): void => {
@@ -106,6 +111,7 @@ function spawnIngress(
     machine: addresses.machine,
     listenerOf,
     report,
+    holds,
     remoteZones: createRemoteZones(store, federation),
     podPaths: podNetwork?.podPaths,
   };

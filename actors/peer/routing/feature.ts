@@ -51,7 +51,7 @@ export const routingFeature: Feature = {
     bootstrapRule(clusterPolicyBootstrap),
     ...addressRules,
   ],
-  start: ({ options, ports, parts, node }) => {
+  start: ({ options, ports, parts, node, holds }) => {
     const resources = [networks(parts), dnsResource(parts.store)];
     if (node === undefined) return { resources };
     const { nftables, podNetwork, serviceRangeProblem, podRangeProblem } = node;
@@ -59,6 +59,7 @@ export const routingFeature: Feature = {
     void node.registered.then(nftables?.rules.expect('the zone'));
     if (options.blocksMetadata === true && nftables !== undefined) blockMetadata(nftables.rules);
     const routing = spawnRouting(options, ports, parts, node);
+    holds.attach('routing', (done) => routing.tell({ type: 'flush', done }));
     spawnPodNetwork(options, parts, node);
     return {
       resources,

@@ -10,13 +10,13 @@ import { sortFindings } from './finding-formats.ts';
 import { withLogCause } from './log-causes.ts';
 import { lastLines, type LogReaders } from './log-evidence.ts';
 import { loggedErrors, logsToExamine } from './logged-errors.ts';
+import type { ProxyResponse, RequestProxy } from '../../objects/ingress/proxy-response.ts';
 import type { PortChecks } from './port-checks.ts';
 import { createCauseFinder, rootCauses, type RootCause } from './root-causes.ts';
 import { ownerOfPod } from './symptoms/owners.ts';
 import { subjectOf, type Observations, type Symptom } from './symptoms/symptom.ts';
 import { subjectsIn } from './symptoms/symptoms.ts';
 import type { TrafficReadings } from './traffic-readings.ts';
-import type { ProxyResponse, RequestProxy } from './url-response.ts';
 import { proxyTargetOf, urlSymptoms } from './url-symptoms.ts';
 
 const FINDINGS_LIMIT = 200;

@@ -1,4 +1,4 @@
-// Adapter: sends the request of `skein why URL` to an ingress proxy of this zone.
+// Adapter: sends the request of `skein why URL` to an ingress proxy of this zone, or to a pod.
 
 import { isIP } from 'node:net';
 import { checkServerIdentity, TLSSocket } from 'node:tls';
@@ -8,7 +8,7 @@ import {
   systemAuthorities,
   trusting,
 } from '../../../runtime/index.ts';
-import type { ProxyResponse, RequestProxy } from './url-response.ts';
+import type { ProxyResponse, RequestProxy } from '../../objects/ingress/proxy-response.ts';
 
 const RESPONSE_TIMEOUT_MS = 10_000;
 
@@ -28,15 +28,16 @@ function certificateOf(
   return socket.authorized ? undefined : { problem, isUntrusted: true };
 }
 
-export const requestProxy: RequestProxy = async (url, { address, port }) => {
-  const signal = AbortSignal.timeout(RESPONSE_TIMEOUT_MS);
+export const requestProxy: RequestProxy = async (url, target) => {
+  const { address, port, timeoutMs = RESPONSE_TIMEOUT_MS } = target;
+  const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
   try {
-    // Only the path and the host come from the user's URL. The connection always goes to the proxy.
+    // Only the path and the host come from the user's URL. The connection always goes to the target.
     const response = await sendHttpRequest(new URL(`${url.protocol}//proxy`), {
       hostname: address,
       port,
       path: url.pathname + url.search,
-      headers: { host: url.host, 'user-agent': 'skein-why', accept: '*/*' },
+      headers: { host: url.host, 'user-agent': 'skein-why', accept: '*/*', ...target.headers },
       servername: isIP(url.hostname.replaceAll(/[[\]]/g, '')) === 0 ? url.hostname : '',
       ...trusting(systemAuthorities()),
       rejectUnauthorized: false,
@@ -49,10 +50,8 @@ export const requestProxy: RequestProxy = async (url, { address, port }) => {
     response.destroy();
     return { status: statusCode, location: headers.location, certificate };
   } catch (error) {
-    return {
-      error: signal.aborted
-        ? `nothing came within ${RESPONSE_TIMEOUT_MS / 1_000} s`
-        : asSkeinError(error).message,
-    };
+    return signal.aborted
+      ? { error: `nothing came within ${timeoutMs / 1_000} s`, isTimeout: true }
+      : { error: asSkeinError(error).message };
   }
 };

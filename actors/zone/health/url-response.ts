@@ -2,6 +2,7 @@
 
 import type { Impact } from '../../objects/health/finding.ts';
 import { withoutEndSlashes, type HttpRoute } from '../../objects/ingress/http-routes.ts';
+import type { ProxyResponse } from '../../objects/ingress/proxy-response.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { editRemedy } from './symptoms/remedies.ts';
 import { NEVER, shortened, subjectText, type Problem } from './symptoms/symptom.ts';
@@ -10,25 +11,6 @@ import {
   routeExplanation,
   type Explanation,
 } from './symptoms/traffic-symptoms.ts';
-
-export interface ProxyTarget {
-  readonly address: string;
-  readonly port: number;
-}
-
-export type ProxyResponse =
-  | { readonly error: string }
-  | {
-      readonly status: number;
-      readonly location?: string | undefined;
-      /** Why a browser would refuse the certificate. `isUntrusted`: only because it does not know the issuer. */
-      readonly certificate?:
-        | { readonly problem: string; readonly isUntrusted: boolean }
-        | undefined;
-    };
-
-/** Sends one GET request, follows no redirect, and reads no body. Never rejects. */
-export type RequestProxy = (url: URL, target: ProxyTarget) => Promise<ProxyResponse>;
 
 export function responseText(response: ProxyResponse): string {
   if ('error' in response) return `no response: ${response.error}`;

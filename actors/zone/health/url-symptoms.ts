@@ -15,16 +15,12 @@ import { certificatesOf } from './symptoms/certificate-symptoms.ts';
 import { dependenciesOf } from './symptoms/dependencies.ts';
 import { runRemedy } from './symptoms/remedies.ts';
 import { BACKEND_MISSING, CERTIFICATE_MISSING, ROUTE_DOWN } from './symptoms/route-symptoms.ts';
+import type { ProxyResponse, ProxyTarget } from '../../objects/ingress/proxy-response.ts';
 import { closestTo } from '../../values/spelling.ts';
 import { NEVER, subjectOf, subjectText } from './symptoms/symptom.ts';
 import type { Observations, Symptom } from './symptoms/symptom.ts';
 import { readyPodsOf } from './symptoms/traffic-symptoms.ts';
-import {
-  responseProblem,
-  responseText,
-  type ProxyResponse,
-  type ProxyTarget,
-} from './url-response.ts';
+import { responseProblem, responseText } from './url-response.ts';
 
 const portOf = ({ port, protocol }: URL): number =>
   Number(port) || (protocol === 'https:' ? 443 : 80);

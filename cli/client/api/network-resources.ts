@@ -9,8 +9,10 @@ import {
 import type {
   DnsSettingsObject,
   DomainObject,
+  HoldReport,
   IngressSetting,
   NetworkObject,
+  ResponseReport,
 } from '../../../actors/index.ts';
 
 /** The used fields of a custom resource that each zone has. */
@@ -31,6 +33,10 @@ export const networkResources = (send: SendJson) => ({
   dnsSettings: skeinCollection<DnsSettingsObject>(send, 'DNSSettings', 'dnssettings'),
   delegatedDomains: skeinCollection<DomainObject>(send, 'DelegatedDomain', 'delegateddomains'),
   ingressSettings: skeinCollection<IngressSetting>(send, 'IngressSetting', 'ingresssettings'),
+  holdReports: (namespace: string) =>
+    skeinCollection<HoldReport>(send, 'HoldReport', 'holdreports', namespace),
+  responseReports: (namespace: string) =>
+    skeinCollection<ResponseReport>(send, 'ResponseReport', 'responsereports', namespace),
   clusterNetworkPolicies: createCollection<ClusterPolicy>(
     send,
     {

@@ -8,6 +8,7 @@ import type { KubeObject } from '../translate/context.ts';
 import { objectName } from '../translate/names.ts';
 import { inStartOrder } from '../translate/translate.ts';
 import type { Command } from '../../shell/command.ts';
+import { reportingHeldRequests } from '../../network/held-requests.ts';
 import { refused } from '../../shell/failure.ts';
 import type { ProjectContext } from '../deploy/project-objects.ts';
 import { checkStopTimeout, stopTimeoutFlag } from '../stop-timeout.ts';
@@ -53,33 +54,37 @@ const serviceCommand = (
   run: inDeployedProject((invocation) => {
     const { args, terminal, objects, project, keys } = invocation;
     const inferredFrom = args.text('project-name') === undefined ? project : undefined;
-    return withWorkloads({ objects, terminal }, inferredFrom, async (context, workloads) => {
-      const selected = withRelatedServices(verb, invocation);
-      await checkStopTimeout(args, objects, selected);
-      for (const key of verb === 'stop' ? selected.toReversed() : selected) {
-        // A job has a CronJob for each schedule.
-        const [workload, ...further] = workloads.filter(
-          (deployed) => serviceNameOf(deployed) === objectName(key),
-        );
-        // A dependency that runs needs no start. A dependent that the user has stopped stays stopped.
-        const isAffected =
-          workload !== undefined &&
-          workload.kind !== 'CronJob' &&
-          isStopped(workload) === (verb === 'start');
-        if (!keys.includes(key) && !isAffected) continue;
-        for (const other of further) await work(invocation, { context, key, workload: other });
-        if (workload?.spec?.replicas === 0 && !isStopped(workload))
-          terminal.out(`${key} is scaled to 0 replicas\n`);
-        else if (workload !== undefined)
-          terminal.out(`${key} ${await work(invocation, { context, key, workload })}\n`);
-        else if (args.positionals.length > 0)
-          invocation.report(
-            refused(
-              `${key} is not deployed, or runs once: use \`skein compose up\` or \`skein compose run\`.`,
-            ),
+    const run = (): Promise<void> =>
+      withWorkloads({ objects, terminal }, inferredFrom, async (context, workloads) => {
+        const selected = withRelatedServices(verb, invocation);
+        await checkStopTimeout(args, objects, selected);
+        for (const key of verb === 'stop' ? selected.toReversed() : selected) {
+          // A job has a CronJob for each schedule.
+          const [workload, ...further] = workloads.filter(
+            (deployed) => serviceNameOf(deployed) === objectName(key),
           );
-      }
-    });
+          // A dependency that runs needs no start. A dependent that the user has stopped stays stopped.
+          const isAffected =
+            workload !== undefined &&
+            workload.kind !== 'CronJob' &&
+            isStopped(workload) === (verb === 'start');
+          if (!keys.includes(key) && !isAffected) continue;
+          for (const other of further) await work(invocation, { context, key, workload: other });
+          if (workload?.spec?.replicas === 0 && !isStopped(workload))
+            terminal.out(`${key} is scaled to 0 replicas\n`);
+          else if (workload !== undefined)
+            terminal.out(`${key} ${await work(invocation, { context, key, workload })}\n`);
+          else if (args.positionals.length > 0)
+            invocation.report(
+              refused(
+                `${key} is not deployed, or runs once: use \`skein compose up\` or \`skein compose run\`.`,
+              ),
+            );
+        }
+      });
+    return verb === 'restart'
+      ? reportingHeldRequests({ client: objects.client, terminal }, objects.namespace, run)
+      : run();
   }),
 });
 

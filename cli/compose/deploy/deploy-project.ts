@@ -50,6 +50,8 @@ export interface DeployResult {
   /** The lines of the plan. */
   readonly changes: readonly string[];
   readonly services: readonly ServiceResult[];
+  /** By service: how its new version was checked. */
+  readonly checks: Readonly<Record<string, string>>;
   readonly warnings: readonly string[];
 }
 
@@ -180,7 +182,10 @@ export async function deployProject(
       objects,
       app.services.map(({ key }) => key),
     );
-    await carryOut(rollout, await readKnownImages(objects), { summary: summaryOf(text), commit });
+    const checks = await carryOut(rollout, await readKnownImages(objects), {
+      summary: summaryOf(text),
+      commit,
+    });
     setOrigin(directory);
     const services = await printSummary(rollout);
     await finishProtection(session, { objects, terminal }, app, timeoutMs);
@@ -193,6 +198,7 @@ export async function deployProject(
       commit,
       changes,
       services,
+      checks,
       warnings: app.warnings,
     };
   });

@@ -86,15 +86,15 @@ async function confirmUnchanged({ objects, app, plan }: Rollout): Promise<void> 
   if (placement !== undefined) for (const object of unchanged) await objects.patch(object, {});
 }
 
-/** Throws if a service fails. `origin` describes the version in the project's history. */
+/** Returns and throws as `rollOut` does. `origin` describes the version in the project's history. */
 export async function carryOut(
   rollout: Rollout,
   images: KnownImages,
   origin: VersionOrigin,
-): Promise<void> {
+): Promise<Readonly<Record<string, string>>> {
   const { objects, app, plan, terminal } = rollout;
   await confirmUnchanged(rollout);
-  await rollOut(rollout);
+  const checks = await rollOut(rollout);
   // A quota may allow no further ConfigMap.
   await recordVersion(objects, app, images, origin).catch((error: unknown) => {
     terminal.err(
@@ -103,4 +103,5 @@ export async function carryOut(
   });
   const remaining = [...app.services.map(({ name }) => name), ...app.inactiveServices];
   await removeObsolete(objects, plan.obsolete, remaining);
+  return checks;
 }

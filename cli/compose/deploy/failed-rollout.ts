@@ -1,4 +1,4 @@
-// Returns the services of a failed deployment to what ran before.
+// Returns the services of a failed deployment to what ran before, unless `failure_action` says otherwise.
 
 import type { AppService, KubeObject } from '../translate/context.ts';
 import { idOf } from '../translate/translate.ts';
@@ -9,6 +9,7 @@ import { lastAppliedOf } from './project-objects.ts';
 import { endWorkload, handoversOf, predecessorsOf } from './volume-handover.ts';
 import { cleanUp } from '../../client/waiting.ts';
 import { waitOptionally } from './optional-wait.ts';
+import { pausedWorkload } from './release-gate.ts';
 import type { Rollout, Tracked } from './rollout-state.ts';
 import { readVersions } from './versions.ts';
 
@@ -36,11 +37,14 @@ function lastGood(
   return writesData(live) && hasRolledOut(live) ? undefined : good;
 }
 
-/**
- * Restores what ran before, and returns the restored services. A service that has become ready with a volume stays,
- * because the old version may not read what the new one wrote.
- */
-export async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly Restored[]> {
+/** A service that has become ready with a volume stays, because the old version may not read what the new one wrote. */
+function keepsNewVersion({ name, workload }: AppService, tracked: Tracked): boolean {
+  const { progress, hasServed = false } = tracked.get(name) ?? {};
+  return (progress?.state === 'ready' || hasServed) && writesData(workload);
+}
+
+/** Restores what ran before, and returns the restored services. */
+async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly Restored[]> {
   const { objects, app, plan } = rollout;
   const restored: Restored[] = [];
   const successions = app.services
@@ -65,8 +69,10 @@ export async function rollBack(rollout: Rollout, tracked: Tracked): Promise<read
   const recorded = (await readVersions(objects)).at(-1)?.services ?? [];
   for (const service of app.services.toReversed()) {
     const { name, workload, prerequisites } = service;
-    const state = tracked.get(name)?.progress.state;
-    if ((state === 'ready' && writesData(workload)) || final.has(idOf(workload))) continue;
+    const own = tracked.get(name);
+    const state = own?.progress.state;
+    if (keepsNewVersion(service, tracked) || final.has(idOf(workload))) continue;
+    if (own !== undefined) own.isGated = false;
     const good = lastGood(rollout, service, recorded);
     if (good !== undefined) {
       for (const object of [...good.prerequisites.filter((one) => !isUpload(one)), good.workload])
@@ -101,10 +107,7 @@ export async function rollBack(rollout: Rollout, tracked: Tracked): Promise<read
 }
 
 /** Waits until the restored services are ready, and says how that ended. */
-export async function rollbackText(
-  rollout: Rollout,
-  restored: readonly Restored[],
-): Promise<string> {
+async function rollbackText(rollout: Rollout, restored: readonly Restored[]): Promise<string> {
   if (restored.length === 0) return '';
   const { objects } = rollout;
   const { clock } = objects.client;
@@ -118,4 +121,26 @@ export async function rollbackText(
       return ` Rolled back ${keys}, but ${key} is not ready yet: \`skein why\` says why.`;
   }
   return ` Rolled back to the previous version: ${keys}.`;
+}
+
+/** Does what the failed service's `failure_action` asks for, and returns the sentences that say so. */
+export async function handleFailure(
+  rollout: Rollout,
+  tracked: Tracked,
+  service: AppService,
+): Promise<string> {
+  const { failureAction = 'rollback' } = service.update ?? {};
+  const next = 'Deploy a fix, or run `skein compose rollback`.';
+  if (failureAction === 'rollback') {
+    const stays = keepsNewVersion(service, tracked)
+      ? ` Its new version stays, because the old one may not read its volume. ${next}`
+      : '';
+    return (await rollbackText(rollout, await rollBack(rollout, tracked))) + stays;
+  }
+  const own = tracked.get(service.name);
+  if (failureAction === 'pause' && own !== undefined && service.workload.kind !== 'Job') {
+    await rollout.objects.apply(pausedWorkload(service.workload));
+    own.isGated = false;
+  }
+  return ` Nothing was rolled back, because of \`failure_action: ${failureAction}\`. ${next}`;
 }

@@ -3,6 +3,7 @@
 import type { Application } from '../translate/context.ts';
 import type { Plan } from './plan.ts';
 import type { Progress } from './progress.ts';
+import type { ReleaseCheck } from './release-check.ts';
 import type { ProjectContext } from './project-objects.ts';
 
 export interface Rollout extends ProjectContext {
@@ -13,8 +14,21 @@ export interface Rollout extends ProjectContext {
   readonly timeoutMs: number;
 }
 
+export interface TrackedService {
+  progress: Progress;
+  milestone: string;
+  sinceMs: number;
+  check?: ReleaseCheck | undefined;
+  /** Whether the applied workload keeps its old pods for the check. */
+  isGated?: boolean;
+  /** Whether the new version has been ready, although its check may have failed since. */
+  hasServed?: boolean;
+  /** What the check has found, once it has passed. */
+  checked?: string;
+}
+
 /** The services whose workloads are applied, by name. */
-export type Tracked = Map<string, { progress: Progress; milestone: string; sinceMs: number }>;
+export type Tracked = Map<string, TrackedService>;
 
 /** Compose carries on without a service that others depend on only with `required: false`. */
 export function isOptional({ services }: Application, name: string): boolean {

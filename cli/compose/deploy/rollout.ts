@@ -33,8 +33,11 @@ import {
   runsAlone,
 } from './volume-handover.ts';
 import { waitFor, withDeadline } from '../../client/waiting.ts';
-import { rollBack, rollbackText } from './failed-rollout.ts';
-import { isOptional, type Rollout, type Tracked } from './rollout-state.ts';
+import { reportingHeldRequests } from '../../network/held-requests.ts';
+import { handleFailure } from './failed-rollout.ts';
+import { prepareReleaseCheck } from './release-check.ts';
+import { advanceCheck, openGates } from './release-gate.ts';
+import { isOptional, type Rollout, type Tracked, type TrackedService } from './rollout-state.ts';
 
 /** After this long, a wait for a task that may never end says so. */
 const QUIET_WAIT_MS = 30_000;
@@ -53,7 +56,12 @@ function mayStart({ dependencies }: AppService, tracked: Tracked): boolean {
 const newPodsOf = ({ objects }: Rollout, { name, workload }: AppService): Promise<readonly Pod[]> =>
   objects.list<Pod>('Pod', { [SERVICE_LABEL]: name, [REVISION_LABEL]: revisionOf(workload) });
 
-async function start(rollout: Rollout, service: AppService, signal: AbortSignal): Promise<void> {
+async function start(
+  rollout: Rollout,
+  service: AppService,
+  own: TrackedService,
+  signal: AbortSignal,
+): Promise<void> {
   const { objects, plan } = rollout;
   const before = plan.live.get(idOf(service.workload));
   signal.throwIfAborted();
@@ -70,7 +78,9 @@ async function start(rollout: Rollout, service: AppService, signal: AbortSignal)
       await objects.remove({ kind: 'Pod', metadata: { name: pod.metadata!.name! } });
   }
   if (isNewJob) return void (await objects.apply(service.workload));
-  await applyChanged(rollout, [service.workload]);
+  own.check = await prepareReleaseCheck(rollout, service);
+  await applyChanged(rollout, [own.check?.gated ?? service.workload]);
+  own.isGated = own.check?.gated !== undefined;
   if (isRerun) {
     const annotations = {
       'kubectl.kubernetes.io/restartedAt': new Date(objects.client.clock.wallMs()).toISOString(),
@@ -112,6 +122,7 @@ async function observe(rollout: Rollout, service: AppService, tracked: Tracked):
     readyTimeoutMs,
     arePodsNew: isChanged(rollout.plan, wanted) || rollout.reruns.has(name),
   });
+  await advanceCheck(rollout, service, own, { pods, areDependenciesReady });
   if (lost !== undefined && own.progress.state !== 'ready')
     rollout.terminal.err(
       `Waiting for ${service.key}: machine ${lost.spec!.nodeName} is unreachable.\n`,
@@ -180,9 +191,10 @@ async function runServices(
     for (const service of waiting) {
       if (!tracked.has(service.name)) {
         if (!mayStart(service, tracked)) continue;
-        tracked.set(service.name, { progress: { state: 'pending' }, milestone: '', sinceMs: 0 });
+        const own: TrackedService = { progress: { state: 'pending' }, milestone: '', sinceMs: 0 };
+        tracked.set(service.name, own);
         try {
-          await start(rollout, service, signal);
+          await start(rollout, service, own, signal);
         } catch (error) {
           return { type: 'start-error', error };
         }
@@ -276,7 +288,11 @@ async function prepare(rollout: Rollout, signal: AbortSignal): Promise<void> {
   }
 }
 
-async function replaceServices(rollout: Rollout, signal: AbortSignal): Promise<void> {
+async function replaceServices(
+  rollout: Rollout,
+  tracked: Tracked,
+  signal: AbortSignal,
+): Promise<void> {
   const { app, terminal } = rollout;
   // Every name resolves before the first pod starts.
   await applyChanged(
@@ -293,7 +309,6 @@ async function replaceServices(rollout: Rollout, signal: AbortSignal): Promise<v
       );
     });
   }
-  const tracked: Tracked = new Map();
   const failure = await runServices(rollout, tracked, signal);
   if (failure === undefined || failure.isEarlier === true)
     await applyChanged(
@@ -305,18 +320,48 @@ async function replaceServices(rollout: Rollout, signal: AbortSignal): Promise<v
   terminal.err(await diagnosisOf(rollout, service));
   const outcome = isEarlier
     ? ' It is unchanged, and was down before. The other services are deployed.'
-    : await rollbackText(rollout, await rollBack(rollout, tracked));
+    : await handleFailure(rollout, tracked, service);
   const urls = isEarlier ? [] : tightening.flatMap(urlsOfIngress);
   const kept = urls.length === 0 ? '' : ` The new protection of ${urls.join(', ')} stays.`;
   throw refused(`${service.key} failed: ${reason}.${outcome}${kept}`);
 }
 
-/** Throws if a service fails, after printing its diagnosis and rolling back. */
-export async function rollOut(rollout: Rollout): Promise<void> {
-  const { objects, terminal, timeoutMs } = rollout;
+/** Whether requests may have to wait for a service. */
+const stopsFirst = ({ app, plan, reruns }: Rollout): boolean =>
+  app.services.some(
+    ({ name, workload }) =>
+      workload.spec?.strategy?.type === 'Recreate' &&
+      plan.live.has(idOf(workload)) &&
+      (isChanged(plan, workload) || reruns.has(name)),
+  );
+
+/**
+ * Returns what the checks of new versions have found, by the key of the service. Throws if a service fails, after
+ * printing its diagnosis and rolling back.
+ */
+export async function rollOut(rollout: Rollout): Promise<Readonly<Record<string, string>>> {
+  const { objects, app, terminal, timeoutMs } = rollout;
+  const { client } = objects;
   // Each phase has the whole timeout: the copy of a large folder must not use up the services' time.
-  for (const phase of [prepare, replaceServices])
-    await withDeadline(objects.client, terminal.interrupted, timeoutMs, (signal) =>
-      phase(rollout, signal),
-    );
+  await withDeadline(client, terminal.interrupted, timeoutMs, (signal) => prepare(rollout, signal));
+  const tracked: Tracked = new Map();
+  const monitorMs = app.services.reduce((sum, { update }) => sum + (update?.monitorMs ?? 0), 0);
+  const replace = async (): Promise<void> => {
+    try {
+      await withDeadline(client, terminal.interrupted, timeoutMs + monitorMs, (signal) =>
+        replaceServices(rollout, tracked, signal),
+      );
+    } finally {
+      await openGates(rollout, tracked);
+    }
+  };
+  await (stopsFirst(rollout)
+    ? reportingHeldRequests({ client, terminal }, app.namespace, replace)
+    : replace());
+  return Object.fromEntries(
+    app.services.flatMap(({ key, name }) => {
+      const checked = tracked.get(name)?.checked;
+      return checked === undefined ? [] : [[key, checked]];
+    }),
+  );
 }

@@ -126,6 +126,12 @@ export interface Dependency {
   readonly isRequired: boolean;
 }
 
+export interface UpdatePolicy {
+  /** How long new pods must keep running before the old ones go. */
+  readonly monitorMs: number;
+  readonly failureAction: 'rollback' | 'pause' | 'continue';
+}
+
 export interface AppService {
   readonly key: string;
   readonly name: string;
@@ -146,6 +152,7 @@ export interface AppService {
   readonly readyTimeoutMs: number;
   /** What the deployment waits for although the file does not promise it: that the service ends, or opens its port. */
   readonly guess?: 'ends' | 'listens' | undefined;
+  readonly update?: UpdatePolicy | undefined;
 }
 
 export interface Application {

@@ -3,6 +3,7 @@
 import { isIP } from 'node:net';
 import { posix } from 'node:path';
 import { z } from 'zod';
+import { HOLD_SECONDS_LIMIT } from '../../../actors/index.ts';
 import { parseWaitMs } from '../../shell/durations.ts';
 import type { KeyPath } from '../project.ts';
 
@@ -27,6 +28,7 @@ const SIZE_RULE = 'must be a size such as 10Gi';
 
 const RANGE_RULE = 'must be an address or a range such as 192.0.2.0/24';
 const TIMEOUT_RULE = 'must be a time from 1s to 24h, such as 5m';
+const HOLD_RULE = `must be a time from 0 to ${HOLD_SECONDS_LIMIT}s, such as 60s`;
 const BODY_RULE = 'must be a size such as 100m';
 
 const hostName = z.string(HOST_RULE).toLowerCase().regex(HOST, HOST_RULE);
@@ -38,6 +40,15 @@ const timeout = z.coerce
   .transform((text) => secondsIn(text));
 const secondsIn = (text: string): number =>
   /^\d+$/.test(text) ? Number(text) : Math.ceil((parseWaitMs(text) ?? 0) / 1_000);
+
+/** In seconds. */
+const hold = z.coerce
+  .string()
+  .refine(
+    (text) => /^0s?$/.test(text) || (secondsIn(text) >= 1 && secondsIn(text) <= HOLD_SECONDS_LIMIT),
+    HOLD_RULE,
+  )
+  .transform((text) => secondsIn(text));
 
 /** In bytes. As in Compose, each unit is 1,024 times the one before. */
 const bodySize = z.coerce
@@ -112,6 +123,7 @@ const SECTIONS = {
       .optional(),
     timeout: timeout.optional(),
     max_body: bodySize.optional(),
+    hold: hold.optional(),
     client_address: flag.optional(),
     job: flag.optional(),
     pull_secret: name.optional(),

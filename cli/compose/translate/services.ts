@@ -1,11 +1,11 @@
 // Translates how a Compose service is reached: its names inside the project, and its published ports.
 
 import type { ServicePort } from 'kubernetes-types/core/v1.d.ts';
-import { isValidAlias } from '../../../actors/index.ts';
+import { HOLD_SECONDS, isValidAlias, RESTART_WITH } from '../../../actors/index.ts';
 import type { ComposePort, ComposeService } from '../project.ts';
 import type { KubeObject, ServiceContext } from './context.ts';
 import { EXTENSION } from './extension.ts';
-import { compact, isServiceName, metadataOf, selectorOf } from './names.ts';
+import { compact, isServiceName, metadataOf, objectName, selectorOf } from './names.ts';
 import {
   DATABASE_PORTS,
   declaredPorts,
@@ -91,10 +91,15 @@ export function internalServices(
   const selector = podSelector(context);
   const own = serviceObject(context, name, compact({ clusterIP: 'None', selector, ports }));
   const further = [...aliases.filter((alias) => !isServiceName(alias)), ...generatedNames(context)];
+  const restartsWith = Object.entries(service.depends_on ?? {}).flatMap(([key, { restart }]) =>
+    restart === true ? objectName(key) : [],
+  );
   const annotations = compact<Record<string, string>>({
     ...UNREADY_FALLBACK,
     'skein.dev/virtual-ip': service.deploy?.endpoint_mode === 'dnsrr' ? undefined : 'true',
     'skein.dev/dns-aliases': further.join() || undefined,
+    [RESTART_WITH]: restartsWith.join() || undefined,
+    [HOLD_SECONDS]: context.extension.hold?.toString(),
   });
   const externalName = `${name}.${namespace}.svc.cluster.local`;
   return [

@@ -37,7 +37,7 @@ const DEPLOY: Rule = {
     reservations: { ...honoured('cpus memory'), devices: GPUS, generic_resources: DEVICES },
   },
   restart_policy: honoured('condition max_attempts'),
-  update_config: honoured('order parallelism'),
+  update_config: honoured('order parallelism monitor failure_action'),
   placement: honoured('constraints'),
 };
 

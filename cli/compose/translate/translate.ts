@@ -32,6 +32,7 @@ import { aliasesOf, internalServices, publishingOf } from './services.ts';
 import { reportUnsupportedKeys } from './supported-keys.ts';
 import { isGuessedTask, isOneShot } from './role.ts';
 import { revisionOf } from './pod-template.ts';
+import { updatePolicyOf } from './update-policy.ts';
 import { workloadsOf } from './workload.ts';
 
 const pathText = (path: KeyPath): string =>
@@ -234,6 +235,7 @@ function servicesOf(
       dependencies: dependenciesOf(context, contexts),
       readyTimeoutMs,
       guess: guessOf(context),
+      update: updatePolicyOf(context),
     });
   }
   return [...done.values()];

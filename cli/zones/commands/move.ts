@@ -1,5 +1,6 @@
 // `skein move`: shows where a namespace's geo-replicated volumes are written, and moves them to another zone.
 
+import { watchHeldRequests } from '../../network/held-requests.ts';
 import { outputFormat, formatResult } from '../../output/object-output.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
@@ -90,6 +91,7 @@ export const moveCommand: Command = {
       return EXIT.done;
     }
     if (failover) await confirmFailover(invocation, before, to);
+    const describeRequests = watchHeldRequests(context, namespace);
     const ended = await followMove(context, await requestMove(client, namespace, { to, failover }));
     if (ended.status.primary !== to) {
       throw refused(
@@ -102,7 +104,12 @@ export const moveCommand: Command = {
     }
     const final = await awaitWorkloads(context, namespace);
     const { primary, notReady, takeover } = final.status;
-    print(final, `${namespace}: ${takeover?.message}.\n`);
+    const isComplete =
+      primary === to && notReady === undefined && takeover?.lostSince === undefined;
+    const result = isComplete
+      ? `${namespace} runs in ${to}. Nothing was lost.`
+      : `${namespace}: ${takeover?.message}.`;
+    print(final, `${[result, await describeRequests()].join(' ').trimEnd()}\n`);
     terminal.err(acceptEmptyText(final));
     if (primary !== to)
       throw refused(

@@ -239,6 +239,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     usage: () => readUsage(client, owner),
     networkUsage: networks.usage,
     listeningPorts: networks.listeningPorts,
+    isClosingConnections: networks.isClosingConnections,
     diskUsage: async (uid) => {
       const [held] = table.sandboxes.of(uid);
       if (held === undefined) return 0;

@@ -7,7 +7,7 @@ import type { ListeningPort } from '../../../kinds/pod/listening-ports.ts';
 import type { PodNetworkUsage } from '../driver/container-driver.ts';
 import type { CriClient } from './cri-client.ts';
 import type { CriDependencies } from './engine-part.ts';
-import { listeningPortsIn } from './socket-tables.ts';
+import { hasClosingConnection, listeningPortsIn } from './socket-tables.ts';
 
 /** The pod's own interface. Received bytes are the first column, and transmitted bytes the ninth. */
 const COUNTERS = /^\s*eth0:\s*(\d+)(?:\s+\d+){7}\s+(\d+)/m;
@@ -37,6 +37,7 @@ export interface SandboxNetworks {
   /** A pod whose process this peer cannot see has no counters. */
   readonly usage: () => Promise<readonly PodNetworkUsage[]>;
   readonly listeningPorts: (podUid: string) => Promise<readonly ListeningPort[]>;
+  readonly isClosingConnections: (podUid: string) => Promise<boolean>;
   /** Sends the pod's queries for 127.0.0.11 to this server. Can be repeated. */
   readonly redirectDns: (podUid: string, server: string) => Promise<Result<unknown>>;
 }
@@ -101,6 +102,12 @@ export function createSandboxNetworks(
         ports.push(...listeningPortsIn(await readProc(pid, `net/${table}`), protocol));
       }
       return ports;
+    },
+    isClosingConnections: async (podUid) => {
+      const pid = await processOf(podUid);
+      if (typeof pid !== 'number') return false;
+      const tables = await Promise.all(['tcp', 'tcp6'].map((name) => readProc(pid, `net/${name}`)));
+      return tables.some(hasClosingConnection);
     },
     redirectDns: async (podUid, server) => {
       const pid = await processOf(podUid);

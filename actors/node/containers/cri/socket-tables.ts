@@ -1,4 +1,4 @@
-// Finds the ports at which other pods can connect, in /proc/net/tcp, udp and their IPv6 forms. Pure.
+// Finds the ports at which other pods can connect, and connections that are closing, in /proc/net/tcp, udp and their IPv6 forms. Pure.
 
 import type { ListeningPort } from '../../../kinds/pod/listening-ports.ts';
 
@@ -22,3 +22,7 @@ export function listeningPortsIn(
     .map(([, , port]) => ({ protocol, port: Number.parseInt(port!, 16) }))
     .filter(({ port }) => protocol === 'TCP' || port < FIRST_EPHEMERAL_PORT);
 }
+
+/** Whether the other side has not acknowledged the end of a TCP connection: FIN_WAIT1, LAST_ACK or CLOSING. */
+export const hasClosingConnection = (table: string): boolean =>
+  /^ *\d+: \S+ \S+ (04|09|0B) /m.test(table);

@@ -214,6 +214,8 @@ export interface ContainerDriver {
   readonly networkUsage?: () => Promise<readonly PodNetworkUsage[]>;
   /** The ports at which other pods can connect to this one now. Absent if no pod has a network of its own. */
   readonly listeningPorts?: (podUid: string) => Promise<readonly ListeningPort[]>;
+  /** Whether a client has not learned yet that the pod has closed a connection. Absent like `listeningPorts`. */
+  readonly isClosingConnections?: (podUid: string) => Promise<boolean>;
   /**
    * The bytes that the pod has written outside of its volumes and that `usage` does not include: logs, and a directory
    * that its containers share. May take long.

@@ -68,6 +68,7 @@ export function createRoutingDriver(
     ...(engine.watchFreezes === undefined ? {} : { watchFreezes: engine.watchFreezes }),
     ...(engine.networkUsage === undefined ? {} : { networkUsage: engine.networkUsage }),
     ...(engine.listeningPorts === undefined ? {} : { listeningPorts: engine.listeningPorts }),
+    ...(engine.isClosingConnections && { isClosingConnections: engine.isClosingConnections }),
     usage: async () => (await Promise.all([processes.usage(), engine.usage()])).flat(),
     diskUsage: async (podUid) => {
       const used = [processes, engine].map(

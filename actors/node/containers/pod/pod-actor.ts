@@ -3,8 +3,8 @@
 import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
 import type { PodArgs } from './pod-args.ts';
-import { ok, unreachable } from '../../../../runtime/index.ts';
-import type { Actor, Context, Result } from '../../../../runtime/index.ts';
+import { ok, unreachable, wait } from '../../../../runtime/index.ts';
+import type { Actor, Clock, Context, Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { launchContainer } from './container-launch.ts';
 import { podConfigOf } from '../manifest/container-plan.ts';
@@ -50,6 +50,9 @@ export interface PodState extends PodArgs {
 
 /** After a failure of the driver, the request is repeated after this time. */
 const RETRY_MS = 1_000;
+/** Long enough for the kernel to send the end of a connection four times. */
+const CLOSE_TIMEOUT_MS = 3_000;
+const CLOSE_INTERVAL_MS = 50;
 
 type ActorContext = Context<PodMessage>;
 
@@ -170,7 +173,7 @@ function perform(state: PodState, action: PodAction, ctx: ActorContext): void {
     case 'remove':
       return ask(ctx, 'remove', () => driver.removeContainer(action.id), {});
     case 'stop-sandbox':
-      return ask(ctx, 'stop pod', () => stopSandbox(state), {
+      return ask(ctx, 'stop pod', () => stopSandbox(state, ctx.clock), {
         next: { type: 'sandbox-stopped' },
         retry: { type: 'sandbox-lingers' },
       });
@@ -256,8 +259,17 @@ async function runSandbox({
     : sandboxFailed(made.error.message);
 }
 
+/** A client's pool would wait forever on a connection whose end got lost with the pod's network. */
+async function awaitClosedConnections({ driver, uid }: PodState, clock: Clock): Promise<void> {
+  const endMs = clock.monotonicMs() + CLOSE_TIMEOUT_MS;
+  const isClosing = async (): Promise<boolean> =>
+    (await driver.isClosingConnections?.(uid).catch(() => false)) === true;
+  while ((await isClosing()) && clock.monotonicMs() < endMs) await wait(clock, CLOSE_INTERVAL_MS);
+}
+
 /** The containers have ended. A replacement may be waiting for the pod's name, volumes, devices or host ports. */
-async function stopSandbox({ pod, driver, starts, uid }: PodState): Promise<Result<void>> {
+async function stopSandbox(state: PodState, clock: Clock): Promise<Result<void>> {
+  const { pod, driver, starts, uid } = state;
   const { containers = [], resourceClaims = [] } = pod.spec ?? {};
   const hasHostPort = containers.some(({ ports = [] }) => ports.some(({ hostPort }) => hostPort));
   const holdsNothing =
@@ -265,6 +277,7 @@ async function stopSandbox({ pod, driver, starts, uid }: PodState): Promise<Resu
   const isReplica = controllerOf(pod)?.kind === 'ReplicaSet';
   if (pod.metadata.deletionTimestamp !== undefined && isReplica && holdsNothing)
     await starts.untilLull();
+  if (claimNamesOf(pod).length > 0) await awaitClosedConnections(state, clock);
   return driver.stopPod(uid);
 }
 

@@ -25,6 +25,7 @@ import { checkBindAddresses, listensEverywhere } from './free-ports.ts';
 import {
   check,
   findProgram,
+  hasLua,
   isAlive,
   ownUser,
   start,
@@ -32,6 +33,7 @@ import {
   workerUid,
 } from './haproxy-program.ts';
 import { command, masterAt, watchEnd, type ProxyMaster } from './proxy-console.ts';
+import { createProxyWorkers } from './proxy-workers.ts';
 import { createProgramWatch, programOf, type ProgramState } from './replaced-program.ts';
 import { createTrafficMeter } from './traffic-meter.ts';
 
@@ -67,10 +69,13 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   const { directory, clock } = options;
   const at = (name: string): string => join(directory, name);
   const meter = createTrafficMeter(at(ADMIN_SOCKET));
+  const workers = createProxyWorkers(at(MASTER_SOCKET));
   const programs = createProgramWatch(directory, clock);
   let installed: ProgramState = CURRENT;
   let known: Running | undefined;
   let written: ReadonlyMap<string, string> = new Map();
+  /** The sections that were held after the last update. */
+  let heldSections: readonly string[] | undefined;
   /** The pid of the master process when it last answered. */
   let lastPid: number | undefined;
 
@@ -187,8 +192,16 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     await Promise.all(old.map((name) => rm(at(name), { force: true })));
   };
 
+  let canHold: boolean | undefined;
+  /** Holds need Lua. */
+  const supportedPart = async (program: string, site: ProxySite): Promise<ProxySite> => {
+    if (canHold === undefined || installed.type === 'replaced') canHold = await hasLua(program);
+    const { holds: _holds, ...maps } = site.maps;
+    return canHold === false ? { ...site, maps } : site;
+  };
+
   let isFirstServe = true;
-  const serve = async (site: ProxySite): Promise<Result<void>> => {
+  const serve = async (wanted: ProxySite): Promise<Result<void>> => {
     const master = await findMaster();
     const isRunning = master !== undefined;
     const program = (master && (await programOf(master))) ?? findProgram();
@@ -202,6 +215,8 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
       );
     }
     await prepare();
+    const site = await supportedPart(program, wanted);
+    heldSections ??= Object.keys(known?.site.maps.holds ?? {});
     const addresses = options.addresses();
     const settings = { directory, addresses, ports: options.ports, user: ownUser() };
     if (!isRunning) await stopOrphan(directory);
@@ -209,7 +224,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     if (isRunning && isFirstServe && !(await isListening())) known = undefined;
     isFirstServe = false;
     const isSame = isRunning && JSON.stringify(known?.place) === JSON.stringify(settings);
-    const update = updateOf(
+    const update = await workers.planUpdate(
       isSame && installed.type !== 'replaced' ? known?.site : undefined,
       site,
     );
@@ -240,6 +255,8 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
       installed = CURRENT;
       await removeOld(files);
     }
+    await workers.passHolds(heldSections, next);
+    heldSections = Object.keys(next.maps.holds ?? {});
     known = { place: settings, site: next };
     await put(RUNNING, JSON.stringify(known));
     return ok(undefined);
@@ -258,6 +275,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   return {
     workerUid,
     traffic: meter.read,
+    activity: workers.activity,
     programProblem: () => ('why' in installed ? installed.why : undefined),
     serve: (site) =>
       inTurn(async () => {

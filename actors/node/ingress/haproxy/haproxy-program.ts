@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import { readdir, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failed, ok, runProgram, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { ProxyUser } from '../proxy-files.ts';
 import { spawnUnprotected } from '../../../objects/containers/processes/peer-protection.ts';
 
@@ -19,6 +19,14 @@ const EXTRA_PROGRAM_DIRECTORIES = [
 export function findProgram(): string | undefined {
   const directories = [...(process.env['PATH'] ?? '').split(':'), ...EXTRA_PROGRAM_DIRECTORIES];
   return directories.map((location) => join(location, 'haproxy')).find((path) => existsSync(path));
+}
+
+const VERSION_TIMEOUT_MS = 10_000;
+
+/** Undefined if the program does not say. */
+export async function hasLua(program: string): Promise<boolean | undefined> {
+  const output = await runProgram(program, ['-vv'], { timeoutMs: VERSION_TIMEOUT_MS });
+  return output.ok ? output.value.includes('+LUA') : undefined;
 }
 
 /** The HAProxy package creates the user `haproxy`. */

@@ -84,6 +84,8 @@ export interface ProxyMaster {
   readonly failures: number;
   /** The pid of the worker that accepts connections. */
   readonly worker: number | undefined;
+  /** The pids of the workers that a reload has replaced, and that still have connections. */
+  readonly oldWorkers: readonly number[];
 }
 
 export async function masterAt(path: string): Promise<ProxyMaster | undefined> {
@@ -92,10 +94,12 @@ export async function masterAt(path: string): Promise<ProxyMaster | undefined> {
   if (found === null) return undefined;
   const [, pid, reloads, failures = '0'] = found;
   const worker = /^# workers\n(\d+)/m.exec(response ?? '')?.[1];
+  const [, old = ''] = /^# old workers\n((?:\d.*\n)*)/m.exec(response ?? '') ?? [];
   return {
     pid: Number(pid),
     reloads: Number(reloads),
     failures: Number(failures),
     worker: worker === undefined ? undefined : Number(worker),
+    oldWorkers: [...old.matchAll(/^\d+/gm)].map(Number),
   };
 }

@@ -25,7 +25,10 @@ export interface ServingZone {
 }
 
 export interface RemoteZones {
-  /** The reachable zones with ready endpoints of the Service, nearest first. With `zone`: that zone, ready or not. */
+  /**
+   * The reachable zones with ready endpoints of the Service, nearest first, or else those with terminating ones that
+   * still serve. With `zone`: that zone, ready or not.
+   */
   readonly zones: (
     of: { readonly namespace: string; readonly service: string },
     zone?: string,
@@ -64,12 +67,18 @@ export function createRemoteZones(
       .map(({ name }) => name);
   };
   return {
-    zones: ({ namespace, service }, zone) =>
-      reachable(namespace).flatMap((name) => {
-        const { ready, endpoints } = serviceRecordOf(records, name, namespace, service);
-        const isWanted = zone === undefined ? ready > 0 : name === zone;
-        return isWanted ? { name, pods: ready, report: endpoints } : [];
-      }),
+    zones: ({ namespace, service }, zone) => {
+      const all = reachable(namespace).map((name) => ({
+        name,
+        record: serviceRecordOf(records, name, namespace, service),
+      }));
+      const count = all.some(({ record }) => record.ready > 0) ? 'ready' : 'draining';
+      return all
+        .filter(({ name, record }) =>
+          zone === undefined ? (record[count] ?? 0) > 0 : name === zone,
+        )
+        .map(({ name, record }) => ({ name, pods: record.ready, report: record.endpoints }));
+    },
     isSpread: (namespace) => spreadOf(records, namespace) !== undefined,
     localSlices: (view, service, slices) => localSlices(view, records, service, slices),
     aliases: ({ metadata }) => {

@@ -24,7 +24,7 @@ export function spreadRoutes(
   if (service.spec?.internalTrafficPolicy === 'Local') {
     return routes.map((route) => ({ ...route, isNodeLocal: true }));
   }
-  if (remoteZones.zones({ namespace, service: name }).length === 0) {
+  if (remoteZones.zones({ namespace, service: name }).every(({ pods }) => pods === 0)) {
     return routes.map((route) => ({ ...route, isSpread: true }));
   }
   const ready = slices.map((slice) => ({

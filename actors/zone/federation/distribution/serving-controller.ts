@@ -43,25 +43,24 @@ function countsOf(
   records: Pick<StoreView, 'get'>,
   namespace: string,
   name: string,
-): (ZoneCounts & { readonly endpoints?: EndpointReport }) | undefined {
+): (ZoneCounts & { readonly draining?: number; readonly endpoints?: EndpointReport }) | undefined {
   const service = view.get('Service', namespace, name);
   if (service === undefined || spreadOf(records, namespace) === undefined) return undefined;
   const slices = localSlices(view, records, service, slicesOfService(view, namespace, name));
   const pods = new Map(
     slices
       .flatMap(({ endpoints }) => endpoints)
-      .map(({ targetRef, addresses, conditions }) => [
-        targetRef?.uid ?? addresses[0],
-        conditions?.ready !== false,
-      ]),
+      .map(({ targetRef, addresses, conditions }) => [targetRef?.uid ?? addresses[0], conditions]),
   );
-  const ready = [...pods.values()].filter(Boolean).length;
+  const ready = [...pods.values()].filter((one) => one?.ready !== false).length;
+  const draining = [...pods.values()].filter((one) => one?.terminating && one.serving).length;
   return {
     generation: service.metadata.generation ?? 0,
     replicas: pods.size,
     updated: pods.size,
     ready,
     available: ready,
+    ...(ready === 0 && draining > 0 && { draining }),
     ...(hasLevelFeature(records, 'zone-endpoints') && {
       endpoints: reportEndpoints(view, networkOf(records), service, slices),
     }),

@@ -201,6 +201,8 @@ export const DEFAULT_ROLES: readonly ClusterRole[] = [
     ['view'],
   ),
   role('skein:volume-mover', [rule(['create', 'delete'], 'skein.dev', 'volumemoves')], ['edit']),
+  role('skein:hold-viewer', [rule(['list'], 'skein.dev', 'holdreports')], ['view']),
+  role('skein:release-checker', [rule(['get'], 'skein.dev', 'responsereports')], ['edit']),
   role('skein:history-viewer', [rule(['list'], 'skein.dev', 'changes')], ['view']),
   role('skein:image-viewer', [rule(['list'], 'skein.dev', 'namespaceimages')], ['view']),
   role(

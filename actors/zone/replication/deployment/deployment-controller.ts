@@ -145,7 +145,8 @@ function resized(
   const sized =
     isCurrent || replicas > 0 || size !== undefined ? sizeAnnotations(own, budget) : (known ?? {});
   const annotations = withReadyElsewhere(sized, isCurrent ? readyInOthers(rollout) : 0);
-  const minReadySeconds = deployment.spec?.minReadySeconds;
+  const minReadySeconds =
+    deployment.spec?.minReadySeconds ?? (set.spec?.minReadySeconds ? 0 : undefined);
   const spec = {
     ...set.spec!,
     replicas,

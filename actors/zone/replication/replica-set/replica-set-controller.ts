@@ -24,7 +24,13 @@ import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/obj
 import { matchesLabels, selectorOf } from '../../../kinds/values/label-selectors.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { candidatesOf, claim } from '../ownership.ts';
-import { isPodLive, isPodTerminating, isSuperseded } from '../../../kinds/pod/pod-status.ts';
+import { isNodeReady } from '../../../kinds/core/node-status.ts';
+import {
+  isPodLive,
+  isPodTerminal,
+  isPodTerminating,
+  isSuperseded,
+} from '../../../kinds/pod/pod-status.ts';
 import { hasSurgeMark } from '../../../kinds/pod/surge-mark.ts';
 import { isSingleWriter } from '../../../kinds/pod/single-writer.ts';
 import { replacementWaitsMs } from '../../../objects/replication/failure-backoff.ts';
@@ -38,6 +44,8 @@ import { hasCreationFailure, podAvailability, replicaSetStatus } from './replica
 
 /** The most pods that one transaction creates or deletes; the rest follows with the next one. */
 export const BURST_LIMIT = 100;
+/** Changes of Nodes cause no reconciliation. */
+const NODE_CHECK_INTERVAL_MS = 1_000;
 
 /** The two kinds differ only in their selector, so a ReplicationController is read as a ReplicaSet. */
 type SetKind = 'ReplicaSet' | 'ReplicationController';
@@ -82,6 +90,19 @@ function newPod({ kind, set }: Read, moment: Moment): Stored<'Pod'> {
     },
     ...(template?.spec === undefined ? {} : { spec: template.spec }),
   };
+}
+
+/**
+ * Whether the replacement of a terminating pod waits for it because of the strategy Recreate, which usually protects a
+ * local volume. Unlike a single writer, the pod is not awaited if its node is unreachable.
+ */
+function isAwaitedForRecreate(view: ObjectView, set: ReplicaSet, pod: Pod): boolean {
+  const deployment = view.getByUid('Deployment', controllerOf(set)?.uid ?? '');
+  return (
+    deployment?.spec?.strategy?.type === 'Recreate' &&
+    !isPodTerminal(pod) &&
+    isNodeReady(view.get('Node', '', pod.spec?.nodeName ?? '') ?? {})
+  );
 }
 
 interface Scaling {
@@ -207,7 +228,11 @@ export function reconcileReplicas(
   const isEnding = set.metadata?.deletionTimestamp !== undefined;
   const all = view.listOwnedBy('Pod', set.metadata?.uid ?? '');
   const backoffs = replacementWaitsMs(all, set.spec?.replicas ?? 1, moment.nowMs);
-  const lingering = all.filter((pod) => isSingleWriter(pod) && isPodTerminating(pod)).length;
+  const terminating = all.filter(isPodTerminating);
+  const awaited = terminating.filter(
+    (pod) => !isSingleWriter(pod) && isAwaitedForRecreate(view, set, pod),
+  );
+  const lingering = terminating.filter(isSingleWriter).length + awaited.length;
   const scaling: Scaling = isEnding
     ? { pods: owned.filter((pod) => !isSuperseded(pod)), writes: [], notes: [] }
     : scale(view, found, owned, lingering + backoffs.length, moment);
@@ -221,6 +246,7 @@ export function reconcileReplicas(
     .map((pod) => podAvailability(pod, minReadySeconds, moment.nowMs).inMs)
     .filter((inMs) => inMs !== undefined);
   waits.push(...backoffs);
+  if (awaited.length > 0) waits.push(NODE_CHECK_INTERVAL_MS);
   if (scaling.refusal !== undefined) waits.push(RETRY_MS);
   const requeueAfterMs = waits.length === 0 ? undefined : Math.min(...waits);
   return { writes, requeueAfterMs, notes: scaling.notes };

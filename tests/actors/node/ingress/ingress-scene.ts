@@ -10,6 +10,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { IngressSpec } from 'kubernetes-types/networking/v1.d.ts';
 import { createHaproxy } from '../../../../actors/node/ingress/haproxy/haproxy-http-proxy.ts';
+import {
+  formatHoldEntry,
+  type HoldEntry,
+} from '../../../../actors/node/ingress/holds/hold-lines.ts';
+import type { WorkerActivity } from '../../../../actors/node/ingress/proxy-activity.ts';
 import type { HttpProxy } from '../../../../actors/node/ingress/http-proxy.ts';
 import { siteOf, type ProxyServer } from '../../../../actors/node/ingress/proxy-site.ts';
 import { trafficSeries } from '../../../../actors/peer/metrics/ingress-series.ts';
@@ -41,6 +46,10 @@ export interface IngressScene {
   readonly endPod: (pod: Server) => void;
   /** Serves these objects, without what the proxy refuses, as the actor does. */
   readonly serve: (...objects: readonly TestObject[]) => Promise<Result<void>>;
+  /** From the next `serve` on, the requests to these Services wait. */
+  readonly hold: (entries: Readonly<Record<string, HoldEntry>>) => void;
+  /** What the workers do in all sections. */
+  readonly activity: () => Promise<readonly WorkerActivity[]>;
   /** The zone's settings, from the next `serve` on. */
   readonly configure: (config: IngressConfig) => void;
   /** The names of the objects that were last served in part, each with the part that is missing. */
@@ -128,6 +137,8 @@ export async function createIngressScene(
   const rejected = new Set<string>();
   let rounds = 0;
   let config: IngressConfig = {};
+  let held: Readonly<Record<string, HoldEntry>> = {};
+  let sections: readonly string[] = [];
   const serversOf = ({ service }: { readonly service: string }): readonly ProxyServer[] =>
     [...pods]
       .filter(([, name]) => name === service)
@@ -162,7 +173,13 @@ export async function createIngressScene(
         const site = siteOf(routes, serversOf, {}, refused, (_mark, { owner, part }) => {
           rejected.add(`${owner.name} ${part}`);
         });
-        const served = await proxy.serve(site);
+        sections = site.sections.map(({ name }) => name);
+        const holds = site.sections.flatMap(({ name, service = '' }) => {
+          const entry = held[service.replace('default/', '')];
+          return entry === undefined ? [] : [[name, formatHoldEntry(entry)] as const];
+        });
+        const maps = { ...site.maps, holds: Object.fromEntries(holds) };
+        const served = await proxy.serve({ ...site, maps });
         const marks = served.ok
           ? []
           : (served.error.details['refused']?.toString().split('\n') ?? []);
@@ -170,6 +187,8 @@ export async function createIngressScene(
         for (const mark of marks) refused.add(mark);
       }
     },
+    hold: (entries) => void (held = entries),
+    activity: async () => (await proxy.activity!(sections)) ?? [],
     configure: (next) => void (config = next),
     rejected: () => [...rejected],
     rounds: () => rounds,

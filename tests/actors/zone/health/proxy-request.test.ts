@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import type { AddressInfo, Server } from 'node:net';
 import { requestProxy } from '../../../../actors/zone/health/proxy-request.ts';
-import type { ProxyResponse } from '../../../../actors/zone/health/url-response.ts';
+import type { ProxyResponse } from '../../../../actors/objects/ingress/proxy-response.ts';
 import { createAuthority } from '../../api/certificates.ts';
 
 const address = '127.0.0.1';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
+import type { Deployment, ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { createObjects, type ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import { prepareUpdate } from '../../../../actors/kinds/write-preparation.ts';
@@ -12,6 +12,7 @@ import { reconcileReplicas } from '../../../../actors/zone/replication/replica-s
 import { podAvailability } from '../../../../actors/zone/replication/replica-set/replica-set-status.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import { viewOf } from '../../objects/view-of.ts';
 
 const NOW_MS = Date.UTC(2026, 0, 1);
 
@@ -256,4 +257,45 @@ describe('replication/replica-set', () => {
     assert.deepEqual(found.spec?.selector, { app: 'web' });
     assert.deepEqual([found.status?.replicas, found.status?.readyReplicas], [2, 1]);
   });
+});
+
+describe('the replacement of a terminating pod', () => {
+  for (const [type, nodeStatus, waits] of [
+    ['Recreate', 'True', true],
+    ['Recreate', 'Unknown', false],
+    ['RollingUpdate', 'True', false],
+  ] as const) {
+    it(`${waits ? 'waits' : 'starts at once'} with ${type}, if its node's readiness is ${nodeStatus}`, () => {
+      const [set, pod] = [testSet(1), testPod('old', { node: 'm1' })];
+      const deployment = { name: 'web', namespace: 'default', uid: 'deployment-1' };
+      const ownerReferences = [{ ...OWNER, kind: 'Deployment', uid: deployment.uid }];
+      const view = viewOf([
+        {
+          kind: 'Deployment',
+          object: { metadata: deployment, spec: { ...set.spec, strategy: { type } } } as Deployment,
+        },
+        { kind: 'ReplicaSet', object: { ...set, metadata: { ...set.metadata, ownerReferences } } },
+        {
+          kind: 'Node',
+          object: {
+            metadata: { name: 'm1' },
+            status: { conditions: [{ type: 'Ready', status: nodeStatus }] },
+          },
+        },
+        {
+          kind: 'Pod',
+          object: {
+            ...pod,
+            metadata: { ...pod.metadata, deletionTimestamp: '2026-01-01T00:00:10Z' },
+          },
+        },
+      ]);
+      const moment = { nowMs: NOW_MS, random: createSeededRandom(1) };
+      const { writes } = reconcileReplicas(view, 'ReplicaSet', 'default/web', moment);
+      assert.equal(
+        writes.some((write) => write.type === 'create'),
+        !waits,
+      );
+    });
+  }
 });

@@ -25,6 +25,7 @@ import {
 import { hostBackups, hostResources } from './host-resources.ts';
 import { createSimulatedLoadedBlobs } from './simulated-blobs.ts';
 import { createSimulatedImageEngine, type SimulatedImageEngine } from './simulated-image-engine.ts';
+import { createSimulatedProxy, type SimulatedProxy } from './simulated-proxy.ts';
 import type { SimulatedRegistry } from './simulated-registry.ts';
 import {
   createSimulatedReplicaDevices,
@@ -45,6 +46,7 @@ export interface InstalledMachine {
   readonly replicas: MachineDevices;
   readonly releases: MachineMaintenance['blobs'];
   readonly supervisor: Supervisor;
+  readonly proxy: SimulatedProxy;
   boots: number;
   isOn: boolean;
   /** Whether systemd refuses to reboot. */
@@ -118,6 +120,7 @@ export function createInstalledMachines(
       replicas,
       releases,
       supervisor,
+      proxy: createSimulatedProxy(() => clusterOf(member).simulation.nowMs()),
       boots: 1,
       isOn: true,
       refusesReboots: false,
@@ -142,6 +145,7 @@ export function createInstalledMachines(
   const turnOff = (member: Member): void => {
     of(member).isOn = false;
     of(member).replicas.setPower(false);
+    of(member).proxy.loseState();
   };
   const reboot = async (member: Member): Promise<void> => {
     const cluster = clusterOf(member);
@@ -192,6 +196,7 @@ export function createInstalledMachines(
     return {
       ...ports,
       machine: { ...machine, description, maintenance },
+      services: { ...ports.services, createProxy: () => of(member).proxy.open(clock) },
       pods: {
         ...pods,
         createDriver: (range) => ({

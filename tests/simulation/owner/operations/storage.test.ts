@@ -122,7 +122,7 @@ describe("a database's volume on simulated machines", () => {
       assert.match(await schedule('third'), /Zone office keeps its own schedule/);
       await skein('backup schedule --off');
       assert.match(await skein('backup schedule', { zone: 'office' }), /to .own/);
-      assert.match(await skein('move shop --to paris'), /nothing was lost/);
+      assert.match(await skein('move shop --to paris'), /Nothing was lost/);
       await database.expectWriting();
       assert.equal(database.machine(), 'paris-p01');
       write('Dockerfile', 'CMD simulate polite memory=20\n');

@@ -138,6 +138,7 @@ export function generateProjectSequence(seed: number): Sequence {
     );
   }
   texts.push(...variant([], [], ['reconfigure a'], ['reconfigure a', 'reconfigure b', 'look']));
+  apps.push(...variant([], ['routed']));
   const setup = {
     isProject: true,
     apps,

@@ -1,6 +1,12 @@
 // Checks while the owner works: the services keep running, and no machine reboots unasked.
 
-import { alternativesTo, type ProjectOwner } from './project-owner.ts';
+import { DEFAULT_HOLD_SECONDS } from '../../../../actors/kinds/core/service-annotations.ts';
+import {
+  alternativesTo,
+  databaseZone,
+  installedMachines,
+  type ProjectOwner,
+} from './project-owner.ts';
 import type { SiteMachine } from './site.ts';
 
 /** A reboot, or the last copy of a volume, takes a third of this. */
@@ -24,6 +30,27 @@ function isOnlyPlannedWork(owner: ProjectOwner): boolean {
 const runningLines = ({ running }: ProjectOwner): string =>
   [...running].map(({ line }) => `skein ${line}`).join(' and ');
 
+/** While requests wait, `web` may restart with its database. Real proxies cannot be seen, so the customer judges them. */
+const areRequestsWaiting = (owner: ProjectOwner): boolean =>
+  owner.parts.includes('routed') &&
+  installedMachines(owner, databaseZone(owner)).every(
+    ({ name }) => owner.holdingMachines?.().includes(name) ?? true,
+  );
+
+/** A hold begins just before a container stops, and another stop may prolong it. */
+function watchHolds({ world, services, holdingMachines = () => [] }: ProjectOwner): void {
+  let heldSeconds = new Map<string, number>();
+  services.onStop(() => heldSeconds.clear());
+  world.every(1, () => {
+    heldSeconds = new Map(
+      holdingMachines().map((name) => [name, (heldSeconds.get(name) ?? 0) + 1]),
+    );
+    for (const [name, seconds] of heldSeconds)
+      if (seconds > DEFAULT_HOLD_SECONDS + 1)
+        world.fail('held', `${name} has held requests for ${seconds} s`);
+  });
+}
+
 function watchWeb(owner: ProjectOwner): void {
   const { world, services } = owner;
   let serving: readonly SiteMachine[] = [];
@@ -31,7 +58,8 @@ function watchWeb(owner: ProjectOwner): void {
     const before = serving;
     serving = services.servingMachines();
     const hadElsewhere = before.some((machine) => alternativesTo(owner, machine).length > 0);
-    if (serving.length === 0 && hadElsewhere && !owner.project.isDown && isOnlyPlannedWork(owner))
+    const isMissed = serving.length === 0 && !areRequestsWaiting(owner);
+    if (isMissed && hadElsewhere && !owner.project.isDown && isOnlyPlannedWork(owner))
       world.fail('unavailable', `web has no ready replica during ${runningLines(owner)}`);
   };
   world.every(1, check);
@@ -98,6 +126,7 @@ function watchReboots(owner: ProjectOwner): void {
 
 export function watchPlannedWork(owner: ProjectOwner): void {
   watchWeb(owner);
+  watchHolds(owner);
   watchDatabasePauses(owner);
   watchRebootOrder(owner);
   watchReboots(owner);

@@ -37,6 +37,11 @@ export function serviceOfPod(name: string): string | undefined {
 /** The label by which a service shows its version, as an annotation of its pods. The database changes only in a broken version. */
 export const VERSION_LABEL = 'version';
 
+const ROUTED = {
+  'x-skein': { host: 'shop.test', port: 80, tls: false },
+  depends_on: { db: { condition: 'service_started', restart: true } },
+};
+
 /** `parts` are the words of the sequence's setup. */
 export function writeProject(
   { home, programs }: { readonly home: string; readonly programs: ProjectPrograms },
@@ -54,6 +59,7 @@ export function writeProject(
       restart,
       labels,
       deploy: { replicas: parts.includes('single') ? 1 : 2 },
+      ...(parts.includes('routed') && ROUTED),
     },
     ...(parts.includes('agent') && {
       agent: { ...programs.agent, restart, deploy: { mode: 'global' } },

@@ -183,6 +183,10 @@ export async function openSimulatedSite(
         [...described].find(([machine]) => machine === database.lastMachine())?.[1],
     },
     services: watchServices(world, (machine) => described.get(machine)!),
+    holdingMachines: () =>
+      world.machines
+        .filter(({ member }) => machines.of(member).proxy.isHolding())
+        .map(({ name }) => name),
     faults,
   };
 }

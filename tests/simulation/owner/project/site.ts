@@ -71,6 +71,8 @@ export interface ProjectSite {
   readonly hasQuorum: (zone: string) => Promise<boolean>;
   readonly database: Database<SiteMachine>;
   readonly services: RunningServices;
+  /** The names of the machines whose proxies hold requests now. Absent where that cannot be seen. */
+  readonly holdingMachines?: () => readonly string[];
   /** `off`, `crash`, `stop-peer`, `refuse-reboots`, and `destroy`, which is never repaired. */
   readonly faults: Faults;
 }

@@ -3,7 +3,10 @@
 import assert from 'node:assert/strict';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 import { LISTENING, withListeningPorts } from '../../../../../actors/kinds/pod/listening-ports.ts';
-import { listeningPortsIn } from '../../../../../actors/node/containers/cri/socket-tables.ts';
+import {
+  hasClosingConnection,
+  listeningPortsIn,
+} from '../../../../../actors/node/containers/cri/socket-tables.ts';
 import { describePod } from '../../../../../actors/objects/federation/endpoint-reports.ts';
 
 const table = (...sockets: readonly string[]): string =>
@@ -18,6 +21,15 @@ const podWith = (message: string): Stored<'Pod'> =>
     spec: { containers: [{ name: 'db', ports: [{ name: 'main', containerPort: 80 }] }] },
     status: { conditions: [{ type: LISTENING, status: 'True', message }] },
   }) as Stored<'Pod'>;
+
+describe('the connections of a pod', () => {
+  it('are closing until the other side has acknowledged their end', () => {
+    const states = ['01', '04', '05', '06', '09', '0A', '0B'];
+    const isClosing = (state: string): boolean =>
+      hasClosingConnection(table(`0201F40A:1538 0301F40A:C350 ${state}`));
+    assert.deepEqual(states.filter(isClosing), ['04', '09', '0B']);
+  });
+});
 
 describe('the listening ports of a pod', () => {
   it('are those that another pod can reach', () => {

@@ -103,9 +103,16 @@ function zone(
   return {
     dead,
     /** Informs this zone of how many pods serve in another. */
-    hear: (from: string, key: string, ready: number): void => {
+    hear: (from: string, key: string, ready: number, draining?: number): void => {
       const [namespace, name] = key.split('/') as [string, string];
-      const counts = { generation: 1, replicas: ready, updated: ready, ready, available: ready };
+      const counts = {
+        generation: 1,
+        replicas: ready,
+        updated: ready,
+        ready,
+        available: ready,
+        draining,
+      };
       put(countsKey(from, { resource: 'services', namespace, name }), JSON.stringify(counts));
     },
     zonesFor: (key: string) =>
@@ -122,6 +129,16 @@ function zone(
 
 describe('a Service without a pod here', () => {
   const key = 'shop/web';
+
+  it('is served by a terminating pod of another zone only while no zone has a ready one', async () => {
+    const tied = createTiedZones(names);
+    const office = zone('office', tied.of('office'), { [key]: [] });
+    zone('paris', tied.of('paris'), { [key]: ['in-paris'] });
+    office.hear('paris', key, 0, 1);
+    assert.match(await office.ask(key), /^in-paris/);
+    office.hear('aws', key, 1);
+    assert.deepEqual(office.zonesFor(key), [{ name: 'aws', pods: 1 }]);
+  });
 
   it('is served by the nearest reachable zone that has pods, and by local pods once there are any', async () => {
     const tied = createTiedZones(names);

@@ -1,0 +1,197 @@
+// Directs the proxies of all zones while one pod stops.
+//
+//   hold --running requests have ended--> the pod stops --> check --> restart its clients, check again --> release
+//     '--some are slow: release, and try again while the grace period lasts
+//
+// The peer of the old pod does this, and stores nothing. If it dies, each proxy ends the hold by itself.
+
+import { randomHex, wait, type Clock, type Random } from '../../../../runtime/index.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
+import type { Broadcast } from './hold-broadcast.ts';
+import { LIST_LIMIT, type Hold, type HoldRequest, type HoldResponses } from './hold-protocol.ts';
+import { clientsOf, isSuccessorStuck, servicesOfPod, servicesOfSuccessor } from './stop-plan.ts';
+import type { StopPlan, StopSources } from './stop-plan.ts';
+
+/** After this time, all machines know that the pod is terminating, and route new connections elsewhere. */
+const PROPAGATION_MS = 1_000;
+/** How long new requests wait for running ones, and how long they then pass until the next attempt. */
+const DRAIN_ATTEMPT_MS = 5_000;
+const DRAIN_RETRY_MS = 1_000;
+/** A pod that keeps getting requests may never be idle, so its drain also ends after this time. */
+const LAST_POD_DRAIN_TIMEOUT_MS = 120_000;
+/** How long a peer that lags behind this one delays the release. */
+const LAG_TIMEOUT_MS = 5_000;
+/** How long the successor may fit on no machine. */
+const STUCK_TIMEOUT_MS = 5_000;
+const ROUND_INTERVAL_MS = 50;
+
+type Pod = Stored<'Pod'>;
+
+export interface CoordinatorDependencies extends StopSources {
+  readonly send: Broadcast['toAllZones'];
+  readonly clock: Clock;
+  readonly random: Random;
+  /** Aborts when the peer stops. */
+  readonly signal: AbortSignal;
+}
+
+interface RunningHold {
+  readonly pod: Pod;
+  readonly deadlineMs: number;
+  readonly hold: Omit<Hold, 'remainingMs'>;
+}
+
+const isBusy = ({ responses }: HoldResponses): boolean =>
+  responses.some(({ state }) => state === 'busy');
+const isDone = ({ responses }: HoldResponses): boolean =>
+  responses.every(({ state }) => state === 'done');
+
+function about(
+  { clock }: CoordinatorDependencies,
+  { pod, hold, deadlineMs }: RunningHold,
+): { readonly namespace: string; readonly hold: Hold } {
+  const remainingMs = Math.max(0, Math.min(hold.limitMs, deadlineMs - clock.monotonicMs()));
+  return { namespace: pod.metadata.namespace, hold: { ...hold, remainingMs } };
+}
+
+/** Repeats the request until its responses are final, and resolves with those; with undefined at `endMs`. */
+async function repeat(
+  { send, clock, signal }: CoordinatorDependencies,
+  endMs: number,
+  request: () => HoldRequest,
+  isFinal: (responses: HoldResponses) => boolean,
+): Promise<HoldResponses | undefined> {
+  while (!signal.aborted) {
+    const responses = await send(request());
+    if (isFinal(responses)) return responses;
+    if (clock.monotonicMs() >= endMs) break;
+    await wait(clock, ROUND_INTERVAL_MS);
+  }
+  return undefined;
+}
+
+/** A proxy that cannot apply the hold gets one more request, and is then passed over. */
+function createDrainTest(): (responses: HoldResponses) => boolean {
+  let rounds = 0;
+  return (responses) => isDone(responses) || (!isBusy(responses) && ++rounds > 1);
+}
+
+async function holdUntilDrained(
+  deps: CoordinatorDependencies,
+  pod: Pod,
+  planned: Extract<StopPlan, { type: 'hold' }>['hold'],
+  endMs: number,
+): Promise<RunningHold> {
+  const { clock, random, signal } = deps;
+  for (;;) {
+    const startMs = clock.monotonicMs();
+    const hold = { ...planned, id: randomHex(random, 8) };
+    const running = { pod, hold, deadlineMs: startMs + hold.limitMs };
+    const attemptEndMs = Math.min(endMs, startMs + Math.min(DRAIN_ATTEMPT_MS, hold.limitMs / 4));
+    const request = (): HoldRequest => ({ step: 'hold', ...about(deps, running) });
+    const isDrained = (await repeat(deps, attemptEndMs, request, createDrainTest())) !== undefined;
+    const isLastAttempt = clock.monotonicMs() + DRAIN_RETRY_MS >= endMs;
+    if (isDrained || isLastAttempt || signal.aborted) return running;
+    await deps.send({ step: 'release', isBack: false, ...about(deps, running) });
+    await wait(clock, DRAIN_RETRY_MS);
+  }
+}
+
+/** Resolves with whether the awaited Services answer; with undefined at the deadline. */
+async function awaitServices(
+  deps: CoordinatorDependencies,
+  running: RunningHold,
+): Promise<boolean | undefined> {
+  const { view, clock } = deps;
+  const { pod, hold, deadlineMs } = running;
+  const names = hold.awaited.map(({ service }) => service);
+  let hopefulMs = clock.monotonicMs();
+  let unreadyMs = hopefulMs;
+  let isHopeless = false;
+  const isFinal = (responses: HoldResponses): boolean => {
+    const nowMs = clock.monotonicMs();
+    const expected = servicesOfSuccessor(view, pod, names);
+    if (!isSuccessorStuck(deps, expected)) hopefulMs = nowMs;
+    isHopeless = expected.length === 0 || nowMs - hopefulMs >= STUCK_TIMEOUT_MS;
+    if (isBusy(responses) || responses.responses[0]?.state !== 'done') unreadyMs = nowMs;
+    return isHopeless || isDone(responses) || nowMs - unreadyMs >= LAG_TIMEOUT_MS;
+  };
+  const request = (): HoldRequest => ({ step: 'check', ...about(deps, running) });
+  return (await repeat(deps, deadlineMs, request, isFinal)) && !isHopeless;
+}
+
+/** Resolves with the hold that also awaits the successors of these Services' pods. */
+async function restartClients(
+  deps: CoordinatorDependencies,
+  running: RunningHold,
+  clients: readonly string[],
+): Promise<RunningHold> {
+  const { clock } = deps;
+  const { hold } = running;
+  const restarted = new Map<
+    string,
+    { readonly service: string; readonly ports?: readonly number[] | undefined }
+  >();
+  const request = (): HoldRequest => ({ step: 'restart', clients, ...about(deps, running) });
+  await repeat(deps, clock.monotonicMs() + LAG_TIMEOUT_MS, request, (responses) => {
+    for (const one of responses.responses.flatMap((response) => response.restarted ?? []))
+      restarted.set(one.uid, one);
+    return isDone(responses);
+  });
+  // Until then, other zones would take the old pods for the new ones.
+  if (restarted.size > 0) await wait(clock, PROPAGATION_MS);
+  const awaited = new Map(
+    [...restarted.values()].flatMap(({ service, ports }) =>
+      ports === undefined ? [] : [[service, { service, ports }] as const],
+    ),
+  );
+  return {
+    ...running,
+    hold: {
+      ...hold,
+      awaited: [...hold.awaited, ...awaited.values()].slice(0, LIST_LIMIT),
+      stopped: [...hold.stopped, ...restarted.keys()].slice(0, LIST_LIMIT),
+    },
+  };
+}
+
+async function releaseWhenBack(deps: CoordinatorDependencies, first: RunningHold): Promise<void> {
+  const { namespace } = first.pod.metadata;
+  let running = first;
+  let replaced = first.hold.awaited.map(({ service }) => service);
+  for (;;) {
+    const isBack = await awaitServices(deps, running);
+    // At the deadline, each proxy answers its waiting requests with a page.
+    if (isBack === undefined) return;
+    const clients = isBack ? clientsOf(deps.view, namespace, replaced) : [];
+    if (clients.length === 0) {
+      await deps.send({ step: 'release', isBack, ...about(deps, running) });
+      return;
+    }
+    running = await restartClients(deps, running, clients);
+    replaced = [...replaced, ...clients];
+  }
+}
+
+/** Resolves when the pod may stop. A hold goes on after that, until the pod's successor answers. */
+export async function coordinateStop(
+  deps: CoordinatorDependencies,
+  pod: Pod,
+  plan: StopPlan,
+): Promise<{ readonly released: Promise<void> }> {
+  const { view, clock } = deps;
+  const { namespace, name, deletionGracePeriodSeconds = 0 } = pod.metadata;
+  const graceMs = deletionGracePeriodSeconds * 1_000;
+  const isLast = plan.type === 'hold' || plan.isLast;
+  const endMs =
+    clock.monotonicMs() + Math.min(graceMs, isLast ? LAST_POD_DRAIN_TIMEOUT_MS : Infinity);
+  if (plan.type === 'hold') {
+    const running = await holdUntilDrained(deps, pod, plan.hold, endMs);
+    return { released: releaseWhenBack(deps, running) };
+  }
+  const services = servicesOfPod(view, pod).map(({ metadata }) => metadata.name);
+  await wait(clock, Math.min(PROPAGATION_MS, graceMs / 4));
+  const request = (): HoldRequest => ({ step: 'drain', namespace, services, pod: name });
+  await repeat(deps, endMs, request, createDrainTest());
+  return { released: Promise.resolve() };
+}
