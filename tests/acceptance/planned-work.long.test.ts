@@ -65,6 +65,18 @@ describe('planned work on installed machines', function () {
       ({ code }) => code === 0,
     );
 
+  /** The other zones serve a project once it is spread. */
+  async function sendToAllZones(project: Project): Promise<void> {
+    for (const index of MACHINES.keys()) {
+      const request = `curl -fsSk --connect-to ::${addressOf(index)}: https://${hostOf(project)}`;
+      await eventually(
+        () => site().onLaptop(request),
+        ({ code }) => code === 0,
+      );
+    }
+    clients.get(project)!.sendTo(MACHINES);
+  }
+
   async function machineOf(project: Project): Promise<string | undefined> {
     const output = await skein(
       project,
@@ -152,7 +164,7 @@ describe('planned work on installed machines', function () {
     for (const project of PROJECTS) {
       writeOnLaptop(site(), filesOf(project, 0, false));
       await skein(project, 'deploy');
-      clients.set(project, await startOrders(site(), hostOf(project)));
+      clients.set(project, await startOrders(site(), hostOf(project), MACHINES.slice(0, 2)));
     }
   });
 
@@ -232,6 +244,7 @@ describe('planned work on installed machines', function () {
     'moves between zones',
     (round) =>
       forAll(async (project) => {
+        if (round === 1) await sendToAllZones(project);
         const zone = ZONES[(round - 1) % ZONES.length];
         const output = await skein(project, `move ${project} --to ${zone}`);
         assert.match(

@@ -12,6 +12,8 @@ export interface NodeHealth {
   /** The peer that speaks for the node. */
   readonly peer: string | undefined;
   readonly isReachable: boolean;
+  /** Not reachable, but not declared dead either: a busy peer may only have missed a probe. */
+  readonly isSuspected: boolean;
   /**
    * The node's peer does not know yet which of its pods run. The store may still show pods as ready that a reboot has
    * ended.
@@ -31,8 +33,9 @@ export function nodeHealthOf(
   const member = memberOfNode(view, mesh, node);
   return {
     peer: member?.peer ?? peerOfNode(view.get('Node', '', node)),
-    // A suspected peer gets no more connections. An unknown node may only be new to this peer.
+    // An unknown node may only be new to this peer.
     isReachable: member === undefined || member.status === 'alive',
+    isSuspected: member?.status === 'suspect' && member.facts.isStarting !== true,
     isStarting: member?.facts.isStarting === true,
     unready: member?.facts.unready ?? [],
   };
@@ -84,6 +87,7 @@ export function createEndpointHealthTracker(
       return zone();
     },
     isReachable: (at) => isRoutable(at, healthAt(at)),
+    isSuspected: (at) => healthAt(at).isSuspected,
     isDoubted: (at, podUid) => healthAt(at).unready.includes(podUid),
     isCutOff: (at, address) => isCutOff(at, address),
     depart: (podPaths) => {
@@ -96,7 +100,8 @@ export function createEndpointHealthTracker(
         const old = known.get(at);
         if (old === undefined) return [];
         const next = read(at);
-        if (isRoutable(at, next) !== isRoutable(at, old)) return [{ node: at }];
+        if (isRoutable(at, next) !== isRoutable(at, old) || next.isSuspected !== old.isSuspected)
+          return [{ node: at }];
         const isChanged = (pod: string): boolean =>
           next.unready.includes(pod) !== old.unready.includes(pod);
         return [...new Set([...old.unready, ...next.unready])]

@@ -102,6 +102,8 @@ export interface Route {
 /** What this peer knows about endpoint health beyond what is in the store. */
 export interface EndpointHealth extends NodeLocation {
   readonly isReachable: (node: string) => boolean;
+  /** Whether a node that is not reachable may still be alive. Absent if such nodes are never used. */
+  readonly isSuspected?: ((node: string) => boolean) | undefined;
   /** Whether the pod's own peer reports it as not ready. */
   readonly isDoubted: (node: string, podUid: string) => boolean;
   /** Whether this machine's kernel reaches a pod by its address. Absent where it reaches none. */
@@ -113,7 +115,7 @@ export interface EndpointHealth extends NodeLocation {
 /**
  * The routes for the ports of a Service with a cluster IP. An endpoint counts if it is ready and its node is not
  * suspected. So the endpoints of a dead peer disappear at once, without waiting for a write to the store, as do pods
- * that their own peer reports as not ready. Pure.
+ * that their own peer reports as not ready. Only if none is left, suspected nodes are better than a refusal. Pure.
  */
 export function routesOf(
   service: Stored<'Service'>,
@@ -131,8 +133,11 @@ export function routesOf(
     sources: sourceRangesOf(service),
   };
   return ports.map(({ name: portName = '', port, nodePort, protocol = 'TCP' }, index) => {
-    const found = slices.flatMap((slice) => candidatesOf(service, slice, portName, health));
-    const candidates = joinFamilies(found);
+    const find = (isUsableNode: (node: string) => boolean): readonly Candidate<Endpoint>[] =>
+      slices.flatMap((slice) => candidatesOf(service, slice, portName, health, isUsableNode));
+    const found = find(health.isReachable);
+    const { isSuspected } = health;
+    const candidates = joinFamilies(found.length === 0 && isSuspected ? find(isSuspected) : found);
     const all = nearestEndpoints(candidates, health);
     const isLocal = spec.externalTrafficPolicy === 'Local';
     const isInnerLocal = spec.internalTrafficPolicy === 'Local';
@@ -195,6 +200,7 @@ function candidatesOf(
   slice: Stored<'EndpointSlice'>,
   portName: string,
   health: EndpointHealth,
+  isUsableNode: (node: string) => boolean,
 ): readonly Candidate<Endpoint>[] {
   const port = slice.ports?.find(({ name = '' }) => name === portName)?.port;
   if (port === undefined) return [];
@@ -206,7 +212,7 @@ function candidatesOf(
     const isReady = conditions?.ready !== false;
     const isUsable = conditions?.terminating === true ? conditions.serving === true : usesUnready;
     if (!isReady && !isUsable) return [];
-    if (node !== undefined && !health.isReachable(node)) return [];
+    if (node !== undefined && !isUsableNode(node)) return [];
     const [text = ''] = addresses;
     const ip = canonicalAddress(text);
     // EndpointSlices may contain host names, which only the userspace proxy can resolve.

@@ -61,6 +61,8 @@ class Page(BaseHTTPRequestHandler):
         pass
 
 
+if not pool:
+    query("pragma journal_mode = wal")
 query("create table if not exists orders (number integer)")
 ThreadingHTTPServer.request_queue_size = 1024
 ThreadingHTTPServer(("", 8000), Page).serve_forever()

@@ -6,13 +6,14 @@ import { createInterface } from 'node:readline';
 import { until } from '../../until.ts';
 import type { Site } from '../site.ts';
 
-const PROGRAM = `const [host, ...addresses] = process.argv.slice(1);
-const tls = { servername: host, rejectUnauthorized: false };
+const PROGRAM = `let [host, ...addresses] = process.argv.slice(1);
+readline.createInterface(process.stdin).on('line', (line) => (addresses = line.split(' ')));
+const secure = { servername: host, rejectUnauthorized: false, secureContext: tls.createSecureContext() };
 const sessions = new Map();
 function sessionAt(address) {
   const known = sessions.get(address);
   if (known && !known.closed && !known.destroyed) return known;
-  sessions.set(address, http2.connect('https://' + address, tls).on('error', () => {}));
+  sessions.set(address, http2.connect('https://' + address, secure).on('error', () => {}));
   return sessions.get(address);
 }
 function send(number) {
@@ -27,7 +28,7 @@ function send(number) {
   const read = (status, stream) => stream.toArray().then((parts) => end(status, parts.join('')), fail);
   const length = { 'content-length': body.length };
   if (number % 2 === 0) {
-    const options = { ...tls, host: address, method: 'POST', headers: { host, ...length }, agent: false, signal };
+    const options = { ...secure, host: address, method: 'POST', headers: { host, ...length }, agent: false, signal };
     https.request(options, (response) => read(response.statusCode, response)).on('error', fail).end(body);
   } else {
     const stream = sessionAt(address).request({ ':method': 'POST', ':authority': host, ...length }, { signal });
@@ -54,12 +55,19 @@ export interface SentOrder {
 export interface OrderClient {
   /** Resolves with the orders since the last call, once all that were sent until a moment from now have ended. */
   readonly take: () => Promise<readonly SentOrder[]>;
+  /** Further orders go to these machines. */
+  readonly sendTo: (machines: readonly string[]) => void;
   readonly stop: () => Promise<void>;
 }
 
-/** The orders go to all machines in turn. */
-export async function startOrders(site: Site, host: string): Promise<OrderClient> {
-  const addresses = [...site.addresses.values()].map((machine) => machine.public[0]!);
+/** The orders go to the machines in turn. */
+export async function startOrders(
+  site: Site,
+  host: string,
+  first: readonly string[] = [...site.addresses.keys()],
+): Promise<OrderClient> {
+  const addressesOf = (machines: readonly string[]): readonly string[] =>
+    machines.map((machine) => site.addresses.get(machine)!.public[0]!);
   const [program, ...args] = [
     ...site.laptopNetwork,
     'setpriv',
@@ -67,8 +75,8 @@ export async function startOrders(site: Site, host: string): Promise<OrderClient
     'KILL',
     process.execPath,
   ];
-  const child = spawn(program, [...args, '-e', PROGRAM, host, ...addresses], {
-    stdio: ['ignore', 'pipe', 'inherit'],
+  const child = spawn(program, [...args, '-e', PROGRAM, host, ...addressesOf(first)], {
+    stdio: ['pipe', 'pipe', 'inherit'],
   });
   const ended = once(child, 'exit');
   const orders: (SentOrder | undefined)[] = [];
@@ -87,6 +95,7 @@ export async function startOrders(site: Site, host: string): Promise<OrderClient
       });
       return orders.slice(from, taken) as SentOrder[];
     },
+    sendTo: (machines) => void child.stdin.write(`${addressesOf(machines).join(' ')}\n`),
     stop: async () => void (child.kill(), await ended),
   };
 }

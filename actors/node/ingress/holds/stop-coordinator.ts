@@ -17,6 +17,8 @@ const PROPAGATION_MS = 1_000;
 /** How long new requests wait for running ones, and how long they then pass until the next attempt. */
 const DRAIN_ATTEMPT_MS = 5_000;
 const DRAIN_RETRY_MS = 1_000;
+/** Each request that passes between two attempts has at least this long to finish. */
+const LAST_ATTEMPT_MS = 10_000;
 /** A pod that keeps getting requests may never be idle, so its drain also ends after this time. */
 const LAST_POD_DRAIN_TIMEOUT_MS = 120_000;
 /** How long a peer that lags behind this one delays the release. */
@@ -83,14 +85,16 @@ async function holdUntilDrained(
   endMs: number,
 ): Promise<RunningHold> {
   const { clock, random, signal } = deps;
+  const attemptMs = Math.min(DRAIN_ATTEMPT_MS, planned.limitMs / 4);
+  const lastReleaseMs = endMs - Math.min(LAST_ATTEMPT_MS, planned.limitMs / 3) - DRAIN_RETRY_MS;
   for (;;) {
     const startMs = clock.monotonicMs();
     const hold = { ...planned, id: randomHex(random, 8) };
     const running = { pod, hold, deadlineMs: startMs + hold.limitMs };
-    const attemptEndMs = Math.min(endMs, startMs + Math.min(DRAIN_ATTEMPT_MS, hold.limitMs / 4));
+    const isLastAttempt = startMs >= lastReleaseMs;
+    const attemptEndMs = isLastAttempt ? endMs : Math.min(startMs + attemptMs, lastReleaseMs);
     const request = (): HoldRequest => ({ step: 'hold', ...about(deps, running) });
     const isDrained = (await repeat(deps, attemptEndMs, request, createDrainTest())) !== undefined;
-    const isLastAttempt = clock.monotonicMs() + DRAIN_RETRY_MS >= endMs;
     if (isDrained || isLastAttempt || signal.aborted) return running;
     await deps.send({ step: 'release', isBack: false, ...about(deps, running) });
     await wait(clock, DRAIN_RETRY_MS);

@@ -80,6 +80,7 @@ function serviceEndpoints(
   const health: EndpointHealth = {
     node,
     isReachable: (other) => nodeHealthOf(options, other).isReachable,
+    isSuspected: (other) => nodeHealthOf(options, other).isSuspected,
     isDoubted: (other, pod) => nodeHealthOf(options, other).unready.includes(pod),
   };
   if (wantsVirtualIp(proxied.service) && typeof port === 'number') {

@@ -11,7 +11,7 @@ import type { EndpointHealth, Route } from '../route-table.ts';
 import type { ProxiedService } from '../services/proxied-services.ts';
 import type { RemoteZones } from './remote-zones.ts';
 
-/** Like `routesOf`. Ready pods of other zones are preferred to terminating pods of this zone. */
+/** Like `routesOf`. Ready pods of other zones are preferred to this zone's terminating or suspected pods. */
 export function spreadRoutes(
   view: Pick<ObjectView, 'get' | 'getByUid'>,
   remoteZones: RemoteZones,
@@ -31,7 +31,7 @@ export function spreadRoutes(
     ...slice,
     endpoints: slice.endpoints.filter(({ conditions }) => conditions?.ready !== false),
   }));
-  return routesOf(service, ready, health).map((route, index) => ({
+  return routesOf(service, ready, { ...health, isSuspected: undefined }).map((route, index) => ({
     ...route,
     ...(route.outside.isLocal && { outside: routes[index]!.outside }),
     isSpread: true,

@@ -80,6 +80,16 @@ describe('the route table', () => {
     assert.deepEqual(nodesOf(suspected[0]?.endpoints), ['b']);
   });
 
+  it('uses the pods of a suspected node if there is no other, but never those of a dead one', () => {
+    const health = outlook({
+      isReachable: (node) => node === 'c',
+      isSuspected: (node) => node === 'a',
+    });
+    const used = (nodes: string[]): unknown =>
+      nodesOf(routesOf(service(), [slice(nodes)], health)[0]?.endpoints);
+    assert.deepEqual([used(['a', 'b', 'c']), used(['a', 'b']), used(['b'])], [['c'], ['a'], []]);
+  });
+
   it('leaves out pods that their own peer reports as not ready, unless the Service wants those too', () => {
     const isDoubted = (node: string, podUid: string): boolean =>
       node === 'a' && podUid === 'pod-on-a';

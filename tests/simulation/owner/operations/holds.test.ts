@@ -173,16 +173,24 @@ describe('holds on simulated machines', () => {
         await skein('compose restart web');
       }
 
+      const holdBehindRequest = async (seconds: number): Promise<number> => {
+        proxy.running = 1;
+        const { failed, longestHoldSeconds } = await shop.visit(async () => {
+          await restart();
+          await world.sleep(seconds);
+          assert.ok(!isStopped());
+          proxy.running = 0;
+          await reach(isStopped);
+        });
+        assert.deepEqual(failed, []);
+        return longestHoldSeconds;
+      };
+      // No request passes that would have only the rest of a short grace period.
+      assert.ok((await holdBehindRequest(8)) > 10);
       // A slow request delays the stop, but each visitor only briefly.
-      proxy.running = 1;
-      const slow = await shop.visit(async () => {
-        await restart();
-        await world.sleep(8);
-        assert.ok(!isStopped());
-        proxy.running = 0;
-        await reach(isStopped);
-      });
-      assert.deepEqual(slow.failed, []);
+      write('compose.yaml', project(0, { stop_grace_period: '60s' }));
+      await skein('deploy');
+      assert.ok((await holdBehindRequest(25)) < 20);
 
       // The limit ends a hold for a database that starts too slowly.
       const healthcheck = { test: ['CMD', 'warm-up', '20000'], start_period: '1m' };
