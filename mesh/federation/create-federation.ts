@@ -142,15 +142,19 @@ export function createFederationLinks(
       .members()
       .some(({ status, facts }) => status === 'alive' && facts.refusedBy?.includes(zone));
 
-  /** Live peers of this zone that report the other zone as reachable, nearest first. */
+  /** The peers of this zone that report the other zone as reachable: the nearest first, and suspected ones last. */
   const matesWith = (zone: string): readonly Member[] =>
     mesh
       .members()
       .filter(({ peer, status, facts }) => {
         const isThere = facts.ties?.[zone] !== undefined;
-        return peer !== mesh.self && status === 'alive' && isThere;
+        return peer !== mesh.self && (status === 'alive' || status === 'suspect') && isThere;
       })
-      .sort((a, b) => nearness(a, zone) - nearness(b, zone));
+      .sort(
+        (a, b) =>
+          Number(a.status === 'suspect') - Number(b.status === 'suspect') ||
+          nearness(a, zone) - nearness(b, zone),
+      );
 
   const observe = ({ name }: KnownZone, nowMs: number): ZoneObservation => {
     const mates = matesWith(name);

@@ -4,6 +4,7 @@
 
 import assert from 'node:assert/strict';
 import type { PodList } from 'kubernetes-types/core/v1.d.ts';
+import { groupBy } from '../../runtime/index.ts';
 import { eventually } from '../until.ts';
 import { prepareLaptop, runOnLaptop, writeOnLaptop } from './compose-site.ts';
 import { hostOf, projectFiles } from './planned-work/order-app.ts';
@@ -49,6 +50,22 @@ function filesOf(
   return projectFiles(project, web, { services: { db }, volumes });
 }
 
+const timeOf = (ms: number): string => new Date(ms).toISOString().slice(11, -1);
+
+/** One line for each machine and kind of failure. */
+const describeFailures = (failed: readonly SentOrder[]): string =>
+  [
+    ...groupBy(
+      failed,
+      ({ address, status, text }) => `${address} ${status} ${JSON.stringify(text.slice(0, 60))}`,
+    ),
+  ]
+    .map(
+      ([kind, orders]) =>
+        `\n${orders.length} at ${kind}, from ${timeOf(orders[0]!.sentMs)} to ${timeOf(orders.at(-1)!.endMs)}`,
+    )
+    .join('');
+
 describe('planned work on installed machines', function () {
   const site = useSite(this, MACHINES);
   const clients = new Map<Project, OrderClient>();
@@ -59,6 +76,9 @@ describe('planned work on installed machines', function () {
     runOnLaptop(site(), `cd ${project}; skein ${line}`);
   const forAll = (work: (project: Project) => Promise<string>): Promise<string> =>
     Promise.all(PROJECTS.map(work)).then((outputs) => outputs.join(''));
+  /** For work that takes all the CPU that the machines share. */
+  const inTurn = async (work: (project: Project) => Promise<string>): Promise<string> =>
+    (await work('notes')) + (await work('shop'));
   const untilProtected = (project: Project): Promise<unknown> =>
     eventually(
       () => site().onLaptop(`skein protect ${project}`),
@@ -123,11 +143,7 @@ describe('planned work on installed machines', function () {
             if (status === 200) confirmed[project].add(number);
         }
         const failed = taken.flat().filter(({ status }) => status !== 200);
-        assert.equal(
-          failed.length,
-          0,
-          `round ${round}: ${JSON.stringify(failed.slice(0, 8))}\n${output}`,
-        );
+        assert.equal(failed.length, 0, `round ${round}: ${describeFailures(failed)}\n${output}`);
         for (const [index, project] of PROJECTS.entries())
           await checkStored(project, isRestore ? taken[index]! : []);
         if (isReported) assert.match(output, /requests waited up to [\d.]+ s, and none failed\./);
@@ -231,7 +247,7 @@ describe('planned work on installed machines', function () {
 
   itFailsNoRequest('conversions by `protect`', async (round) => {
     await runOnLaptop(site(), DELETE_OLD_VOLUMES);
-    return forAll(async (project) => {
+    return inTurn(async (project) => {
       if (round > 1) {
         await skein(project, `protect ${project} --survive nothing`);
         await skein(project, `volumes move data -n ${project} --class skein-local`);
@@ -243,7 +259,7 @@ describe('planned work on installed machines', function () {
   itFailsNoRequest(
     'moves between zones',
     (round) =>
-      forAll(async (project) => {
+      inTurn(async (project) => {
         if (round === 1) await sendToAllZones(project);
         const zone = ZONES[(round - 1) % ZONES.length];
         const output = await skein(project, `move ${project} --to ${zone}`);
@@ -262,7 +278,7 @@ describe('planned work on installed machines', function () {
       const zoneOf = async (project: Project): Promise<string | undefined> =>
         (await machineOf(project))?.replace(/\d$/, '');
       await Promise.all(PROJECTS.map(untilProtected));
-      const zone = await zoneOf('shop');
+      const zone = await eventually(() => zoneOf('shop'), Boolean);
       const output = await runOnLaptop(site(), `skein evacuate ${zone}`);
       for (const project of PROJECTS)
         await eventually(

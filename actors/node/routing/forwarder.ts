@@ -13,8 +13,8 @@ import type { Endpoint, Route } from './route-table.ts';
 
 /** How many endpoints are tried for one connection. */
 export const ATTEMPTS_LIMIT = 4;
-/** How long one endpoint has to accept. */
-const CONNECT_TIMEOUT_MS = 1_500;
+/** How long an endpoint or a zone has to accept. The last one may only be busy, as after the release of a hold. */
+export const connectTimeoutMs = (isLastResort: boolean): number => (isLastResort ? 10_000 : 1_500);
 
 export interface ForwarderCounters {
   connections: number;
@@ -80,7 +80,7 @@ export function createForwarder(
       tried,
       (one) => connectTo(one, source, route.protocol),
       clock,
-      missed,
+      { missed, hasAlternative: route.isSpread === true },
     );
     if (here !== undefined || route.isNodeLocal === true) return here;
     return reach.dialZone?.(route, client, missed);
@@ -108,10 +108,15 @@ export async function connectToFirst<E>(
   endpoints: readonly E[],
   connect: (endpoint: E) => Promise<Result<Duplex>>,
   clock: Clock,
-  missed?: () => void,
+  {
+    missed,
+    hasAlternative = false,
+  }: { readonly missed?: () => void; readonly hasAlternative?: boolean } = {},
 ): Promise<Duplex | undefined> {
-  for (const endpoint of endpoints.slice(0, ATTEMPTS_LIMIT)) {
-    const reached = await withConnectTimeout(clock, connect(endpoint));
+  const tried = endpoints.slice(0, ATTEMPTS_LIMIT);
+  for (const [index, endpoint] of tried.entries()) {
+    const timeoutMs = connectTimeoutMs(index === tried.length - 1 && !hasAlternative);
+    const reached = await withConnectTimeout(clock, timeoutMs, connect(endpoint));
     if (reached.ok) return reached.value;
     missed?.();
   }
@@ -121,13 +126,14 @@ export async function connectToFirst<E>(
 /** A connection that opens after the deadline is closed. */
 function withConnectTimeout(
   clock: Clock,
+  timeoutMs: number,
   connecting: Promise<Result<Duplex>>,
 ): Promise<Result<Duplex>> {
   return new Promise((resolve) => {
     let isLate = false;
-    const timer = clock.setTimer(CONNECT_TIMEOUT_MS, () => {
+    const timer = clock.setTimer(timeoutMs, () => {
       isLate = true;
-      resolve(failed(new SkeinError('timeout', `no connection within ${CONNECT_TIMEOUT_MS} ms`)));
+      resolve(failed(new SkeinError('timeout', `no connection within ${timeoutMs} ms`)));
     });
     const settle = (result: Result<Duplex>): void => {
       timer.cancel();

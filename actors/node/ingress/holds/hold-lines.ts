@@ -18,6 +18,10 @@ export const HELD_REQUESTS_LIMIT = 1_000;
 /** A stick table stores 32 bits, so it has the time of a pause's first request modulo this. */
 export const TIME_MODULUS = 2 ** 31;
 
+/** Requests are released in their order, and this many times as fast as they came, so that a new pod can keep up. */
+const RELEASE_SPEEDUP = 10;
+const RELEASE_DELAY_LIMIT_MS = 3_000;
+
 export interface HoldEntry {
   /** The key under which the waiting requests are counted. */
   readonly pause: string;
@@ -75,12 +79,16 @@ local function now_ms()
 end
 
 -- Returns whether the hold was released in time.
-local function await_release(section, entry, began)
+local function await_release(section, entry, began, delay)
   while entry do
     local limit, deadline = entry:match("/(%d+)/(%d+)$")
     core.msleep(50)
     if now_ms() >= math.min(began + tonumber(limit), tonumber(deadline)) then return false end
     entry = holds:lookup(section)
+    if not entry and delay > 0 then
+      core.msleep(delay)
+      entry = holds:lookup(section)
+    end
   end
   return true
 end
@@ -91,7 +99,10 @@ core.register_action("skein_hold", { "http-req" }, function(txn)
     -- If the client leaves, HAProxy ends this action and goes on with the next rule.
     txn:set_var("txn.overdue", 1)
     if (txn.f:sc2_conn_cur() or 0) > ${HELD_REQUESTS_LIMIT} then return end
-    if not await_release(section, entry, txn:get_var("txn.began")) then return end
+    local began, half = txn:get_var("txn.began"), ${TIME_MODULUS / 2}
+    local after_first = (began - (txn.f:sc2_get_gpt0() or began) + half) % (2 * half) - half
+    local delay = math.min(after_first // ${RELEASE_SPEEDUP}, ${RELEASE_DELAY_LIMIT_MS})
+    if not await_release(section, entry, began, delay) then return end
     txn:unset_var("txn.overdue")
   end
   local server = late:lookup(section)

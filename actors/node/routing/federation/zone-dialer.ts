@@ -12,6 +12,7 @@ import {
 } from '../../../objects/federation/cross-zone-connection.ts';
 import type { EndpointGroup } from '../../../objects/federation/endpoint-reports.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
+import { connectTimeoutMs } from '../forwarder.ts';
 import { partyOfPod } from '../policies/policies-in-view.ts';
 import { hasEgressRules, refusalIn, type PolicyView } from '../policies/policy-evaluator.ts';
 import type { ConnectionEnd } from '../policies/verdict.ts';
@@ -21,8 +22,6 @@ import type { LocalClient } from './local-clients.ts';
 import { identityOfPod, remoteEnd, remotePodEnd } from './remote-policies.ts';
 import type { RemoteZones, ServingZone } from './remote-zones.ts';
 
-/** How long a remote zone has to connect to a pod. */
-const CROSS_ZONE_CONNECT_TIMEOUT_MS = 1_500;
 /** How many zones are tried for one connection. */
 const ATTEMPTS_LIMIT = 4;
 /** For how many Service ports with session affinity the chosen zone is remembered. */
@@ -117,8 +116,9 @@ export function createZoneDialer(options: ZoneDialerOptions): ZoneDialer {
       const passage = targetIn(options, route, zone, source);
       return passage === undefined ? [] : { zone: zone.name, passage };
     });
-    for (const attempt of attempts.slice(0, ATTEMPTS_LIMIT)) {
-      const request = { ...attempt, withinMs: CROSS_ZONE_CONNECT_TIMEOUT_MS };
+    const tried = attempts.slice(0, ATTEMPTS_LIMIT);
+    for (const attempt of tried) {
+      const request = { ...attempt, withinMs: connectTimeoutMs(attempt === tried.at(-1)) };
       const reached = await connectToZone(links, clock, request);
       if (!reached.ok) {
         missed();

@@ -117,6 +117,25 @@ describe('HAProxy during a hold', () => {
     assert.deepEqual(orders.slice(1).sort(), bodies);
   });
 
+  it('releases requests in the order in which they came', async () => {
+    await hold();
+    const responses: Promise<unknown>[] = [];
+    for (const body of ['1', '2', '3']) {
+      const sentMs = Date.now();
+      responses.push(order(body));
+      await untilWaiting(responses.length);
+      // Each request looks for its release every 50 ms, so their delays must differ by more than that.
+      if (body !== '3')
+        await eventually(
+          async () => Date.now() - sentMs,
+          (ms) => ms > 1_500,
+        );
+    }
+    await release();
+    await Promise.all(responses);
+    assert.deepEqual(orders, ['1', '2', '3']);
+  });
+
   it('releases the requests of workers that reloads have replaced, also those behind an upload over HTTP/2', async () => {
     await hold();
     const session = connectHttp2(`http://127.0.0.1:${scene.httpPort}`);

@@ -131,6 +131,22 @@ describe('holds on simulated machines', () => {
           `${name}: ${longestHoldSeconds} s`,
         );
       }
+
+      // A busy voter, through which the other peer reaches the zones, is suspected for a moment.
+      const aws = world.zones.of('aws');
+      const voter = aws.up().find(({ life }) => life.peer.store.status().role === 'leader')!;
+      const { mesh, federation } = aws.up().find((one) => one !== voter)!.life.peer;
+      aws.freeze(voter);
+      assert.ok(
+        await world.waitFor(() => mesh.memberNamed(voter.name)?.status === 'suspect', 5, 0.01),
+      );
+      assert.deepEqual(
+        federation.zones().map(({ isReachable }) => isReachable),
+        [true, true],
+      );
+      aws.resume(voter);
+      await world.sleep(5);
+
       assert.equal((await shop.visit(() => skein('compose stop db'))).longestHoldSeconds, 0);
     }));
 
