@@ -97,10 +97,10 @@ describe('planned work on installed machines', function () {
     clients.get(project)!.sendTo(MACHINES);
   }
 
-  async function machineOf(project: Project): Promise<string | undefined> {
+  async function machineOf(project: Project, zone = 'paris'): Promise<string | undefined> {
     const output = await skein(
       project,
-      `get pods -n ${project} -l app=${WRITERS[project]} -o json 2>/dev/null`,
+      `get pods -n ${project} -l app=${WRITERS[project]} --zone ${zone} -o json 2>/dev/null`,
     );
     const ready = (JSON.parse(output) as PodList).items.filter(
       ({ metadata, status }) =>
@@ -276,7 +276,7 @@ describe('planned work on installed machines', function () {
     'evacuations',
     async () => {
       const zoneOf = async (project: Project): Promise<string | undefined> =>
-        (await machineOf(project))?.replace(/\d$/, '');
+        (await machineOf(project, 'all'))?.replace(/\d$/, '');
       await Promise.all(PROJECTS.map(untilProtected));
       const zone = await eventually(() => zoneOf('shop'), Boolean);
       const output = await runOnLaptop(site(), `skein evacuate ${zone}`);

@@ -67,7 +67,7 @@ export async function startOrders(
   first: readonly string[] = [...site.addresses.keys()],
 ): Promise<OrderClient> {
   const addressesOf = (machines: readonly string[]): readonly string[] =>
-    machines.map((machine) => site.addresses.get(machine)!.public[0]!);
+    machines.map((machine) => site.addresses.get(machine)!.public[0]);
   const [program, ...args] = [
     ...site.laptopNetwork,
     'setpriv',

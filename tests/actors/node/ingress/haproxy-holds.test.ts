@@ -37,14 +37,19 @@ describe('HAProxy during a hold', () => {
   const startPod = (): Promise<Server> =>
     scene.pod(
       'shop',
-      createServer(async (request, response) => {
+      createServer((request, response) => {
         if (request.url === '/events') response.setHeader('Content-Type', 'text/event-stream');
         if (request.url === '/events') response.write(':\n\n');
         if (request.url === '/events' || request.url === '/slow')
           return void hanging.push(response);
-        orders.push(Buffer.concat(await request.toArray()).toString());
-        response.statusCode = request.url === '/broken' ? 500 : 200;
-        response.end();
+        void request.toArray().then(
+          (parts) => {
+            orders.push(Buffer.concat(parts).toString());
+            response.statusCode = request.url === '/broken' ? 500 : 200;
+            response.end();
+          },
+          () => response.destroy(),
+        );
       }),
     );
   const serve = async (...more: readonly TestObject[]): Promise<void> =>

@@ -35,7 +35,7 @@ type Step =
   | {
       readonly type: 'member';
       readonly node: string;
-      readonly isAlive: boolean;
+      readonly status: 'alive' | 'suspect' | 'dead';
       readonly unready: readonly string[];
     };
 
@@ -96,7 +96,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   fc.record({
     type: fc.constant('member' as const),
     node: fc.constantFrom(...nodes),
-    isAlive: fc.boolean(),
+    status: fc.constantFrom('alive' as const, 'suspect' as const, 'dead' as const),
     unready: fc.subarray(pods),
   }),
 );
@@ -122,8 +122,8 @@ const beginning: readonly Step[] = [
       })),
     }),
   ]),
-  { type: 'member', node: 'n1', isAlive: true, unready: [] },
-  { type: 'member', node: 'n2', isAlive: false, unready: [] },
+  { type: 'member', node: 'n1', status: 'alive', unready: [] },
+  { type: 'member', node: 'n2', status: 'suspect', unready: [] },
 ];
 
 /** A peer's routing over an in-memory store. `routes` are those that connections to its proxy listeners use. */
@@ -198,8 +198,7 @@ function scene(options: Partial<RoutingOptions> = {}) {
         store.apply({ compare: [], success: [one.operation] });
         return;
       }
-      const { node: peer, isAlive, unready } = one;
-      const status = isAlive ? 'alive' : 'suspect';
+      const { node: peer, status, unready } = one;
       const next = { peer, status, facts: { name: peer, unready } } as unknown as Member;
       members.set(peer, next);
       tell({ type: 'status', member: next } as unknown as MemberEvent);
@@ -226,7 +225,7 @@ describe('the routes of a peer', () => {
       }
       await settle();
       counts.lookups = 0;
-      take({ type: 'member', node: 'n7', isAlive: false, unready: [] });
+      take({ type: 'member', node: 'n7', status: 'dead', unready: [] });
       await settle();
       assert.equal(routes().filter(({ endpoints }) => endpoints.length === 1).length, size - 1);
       return counts.lookups;
@@ -312,6 +311,7 @@ describe('the routes of a peer', () => {
           const outlook = {
             node: 'n1',
             isReachable: (node: string) => (memberOf(node)?.status ?? 'alive') === 'alive',
+            isSuspected: (node: string) => memberOf(node)?.status === 'suspect',
             isDoubted: (node: string, uid: string) =>
               memberOf(node)?.facts.unready?.includes(uid) === true,
           };

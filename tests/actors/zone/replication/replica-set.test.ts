@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { Deployment, ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
+import type { ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { createObjects, type ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import { prepareUpdate } from '../../../../actors/kinds/write-preparation.ts';
@@ -272,7 +272,7 @@ describe('the replacement of a terminating pod', () => {
       const view = viewOf([
         {
           kind: 'Deployment',
-          object: { metadata: deployment, spec: { ...set.spec, strategy: { type } } } as Deployment,
+          object: { metadata: deployment, spec: { ...set.spec, strategy: { type } } },
         },
         { kind: 'ReplicaSet', object: { ...set, metadata: { ...set.metadata, ownerReferences } } },
         {
