@@ -7,14 +7,13 @@ import type { Clock, Result } from '../../../runtime/index.ts';
 import { asSkeinError, failed, SkeinError } from '../../../runtime/index.ts';
 import type { PodStreams } from '../../objects/containers/pod-streams.ts';
 import type { Balancer } from './balancer.ts';
+import { connectTimeoutMs } from './connect-timeout.ts';
 import type { ZoneDialer } from './federation/zone-dialer.ts';
 import type { PolicyEvaluator } from './policies/policy-evaluator.ts';
 import type { Endpoint, Route } from './route-table.ts';
 
 /** How many endpoints are tried for one connection. */
 export const ATTEMPTS_LIMIT = 4;
-/** How long an endpoint or a zone has to accept. The last one may only be busy, as after the release of a hold. */
-export const connectTimeoutMs = (isLastResort: boolean): number => (isLastResort ? 10_000 : 1_500);
 
 export interface ForwarderCounters {
   connections: number;

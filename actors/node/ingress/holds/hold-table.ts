@@ -118,8 +118,11 @@ export function createHoldTable(deps: HoldTableDependencies): HoldTable {
       if (sections.length === 0) continue;
       const pause = currentPause(namespace) ?? beginPause(namespace);
       pause.limitMs = Math.max(pause.limitMs, hold.limitMs);
-      for (const { service } of hold.awaited.slice(0, 1))
-        if (proxy.sectionsOf(namespace, [service]).length === 0) pause.backends.add(service);
+      // Only a Service that is not replaced with the stopped one can keep stale connections to it.
+      const replaced = proxy.sectionsOf(namespace, hold.services);
+      const backend = hold.awaited[0]?.service;
+      if (backend !== undefined && sections.some((section) => !replaced.includes(section)))
+        pause.backends.add(backend);
       for (const section of sections) {
         pause.sections.add(section);
         found[section] = formatHoldEntry({ pause: pause.key, limitMs: pause.limitMs, deadlineMs });

@@ -12,7 +12,7 @@ import {
 } from '../../../objects/federation/cross-zone-connection.ts';
 import type { EndpointGroup } from '../../../objects/federation/endpoint-reports.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
-import { connectTimeoutMs } from '../forwarder.ts';
+import { connectTimeoutMs } from '../connect-timeout.ts';
 import { partyOfPod } from '../policies/policies-in-view.ts';
 import { hasEgressRules, refusalIn, type PolicyView } from '../policies/policy-evaluator.ts';
 import type { ConnectionEnd } from '../policies/verdict.ts';
