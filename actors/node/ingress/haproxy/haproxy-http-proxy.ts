@@ -193,11 +193,13 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   };
 
   let canHold: boolean | undefined;
-  /** Holds need Lua. */
+  /** Holds need Lua. A program that cannot be loaded says nothing about the running one. */
   const supportedPart = async (program: string, site: ProxySite): Promise<ProxySite> => {
-    if (canHold === undefined || installed.type === 'replaced') canHold = await hasLua(program);
+    const isUnknown = canHold === undefined && installed.type === 'current';
+    if (isUnknown || installed.type === 'replaced') canHold = await hasLua(program);
+    const runsWithoutHolds = known !== undefined && known.site.maps.holds === undefined;
     const { holds: _holds, ...maps } = site.maps;
-    return canHold === false ? { ...site, maps } : site;
+    return (canHold ?? !runsWithoutHolds) ? site : { ...site, maps };
   };
 
   let isFirstServe = true;
