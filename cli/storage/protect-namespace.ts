@@ -28,6 +28,8 @@ const POLL_INTERVAL_MS = 500;
 /** Workloads that have just restarted, and zones that have just got the namespace, report after a moment. */
 const SETTLE_MS = 5_000;
 const JOIN_TIMEOUT_MS = 90_000;
+const IMAGES_TIMEOUT_MS = 180_000;
+const IMAGES_INTERVAL_MS = 2_000;
 
 export async function survivalOf(client: Client, { namespace, survive }: Goal): Promise<Survival> {
   const { status } = await client.api
@@ -138,6 +140,20 @@ async function listConversions(
   ];
 }
 
+/** A machine that sends images to other zones is slow to restart its pods, and visitors would wait for it. */
+function awaitImages(context: OperationContext, goal: Goal): Promise<Survival> {
+  const { client, terminal } = context;
+  return waitFor(withOwnNotes(context), terminal.interrupted, () => survivalOf(client, goal), {
+    until: ({ pullingZones = [] }) => pullingZones.length === 0,
+    timeoutMs: IMAGES_TIMEOUT_MS,
+    intervalMs: IMAGES_INTERVAL_MS,
+    progress: ({ pullingZones = [] }) =>
+      pullingZones.length === 0
+        ? []
+        : ['Waiting until the other zones have the images. The pods keep running.'],
+  });
+}
+
 /** Checks all moves first. Then moves one group after the other, so that the replicas of a database stop in turn. */
 async function convertClaims(
   context: StorageContext,
@@ -151,6 +167,7 @@ async function convertClaims(
     startMove(client, goal.namespace, { claims: [...claims], storageClassName }, isDryRun);
   for (const conversion of conversions) await start(conversion, true);
   if (conversions.length === 0) return;
+  if (goal.survive === 'zone') await awaitImages(context, goal);
   await reportingHeldRequests(context, goal.namespace, async () => {
     for (const conversion of conversions) {
       const started = await start(conversion, false);

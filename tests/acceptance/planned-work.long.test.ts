@@ -250,6 +250,7 @@ describe('planned work on installed machines', function () {
     return inTurn(async (project) => {
       if (round > 1) {
         await skein(project, `protect ${project} --survive nothing`);
+        await skein(project, `spread ${project} --over paris`);
         await skein(project, `volumes move data -n ${project} --class skein-local`);
       }
       return skein(project, `protect ${project} --survive zone`);

@@ -58,6 +58,8 @@ const zoneReadiness = z.object({
   readyReplicas: z.record(z.string(), z.number()),
   /** Set if no machine can hold geo-replicated volumes: what one of them lacks. */
   lacksBtrfs: z.string().optional(),
+  /** Whether none of its machines has one of the namespace's images yet. */
+  lacksImages: z.boolean().optional(),
 });
 export type ZoneReadiness = z.infer<typeof zoneReadiness>;
 
@@ -169,6 +171,9 @@ export function readinessHere(
             .listSelected('Pod', namespace, selectorOf(spec?.selector))
             .filter((pod) => isPodActive(pod) && isPodReady(pod)).length,
         ]),
+    ),
+    lacksImages: samplePods(view, namespace).some(
+      (pod) => imagesOnNone(view, records, pod, nodes).length > 0,
     ),
     lacksBtrfs: lacking.includes(undefined)
       ? undefined

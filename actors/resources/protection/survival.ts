@@ -53,6 +53,8 @@ export interface Survival {
   readonly forNewClaims: readonly Gap[];
   /** The claims in this zone that need the goal's class. Each group is used together, and moves together. */
   readonly conversions: readonly (readonly string[])[];
+  /** The other zones that are still pulling the namespace's images. Absent at a peer of an earlier release. */
+  readonly pullingZones?: readonly string[];
   /** For each workload and claim, the worst of all losses. */
   readonly workloads: readonly WorkloadForecast[];
   readonly claims: readonly ClaimForecast[];
@@ -294,6 +296,7 @@ export async function checkSurvival(
     await pace.rest();
   }
   const conversions = conversionsOf(facts, namespace, goal);
+  const spread = spreadOf(facts.records, namespace);
   const upgrade = {
     why: 'the upgrade of this zone is not finished',
     remedy: 'skein upgrade finish',
@@ -306,6 +309,9 @@ export async function checkSurvival(
     prerequisites: prerequisitesFor(conversions.length > 0),
     forNewClaims: prerequisitesFor(true),
     conversions,
+    pullingZones: (spread?.among ?? []).filter(
+      (zone) => zone !== spread?.self && facts.readinessOf(zone, namespace)?.lacksImages === true,
+    ),
     workloads: worstOf(
       forecasts.flatMap(([, { workloads }]) => workloads),
       ({ kind, name }) => `${kind}/${name}`,
