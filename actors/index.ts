@@ -38,7 +38,13 @@ export {
   removeVolumes,
 } from './peer/host/host-removal.ts';
 
-export { mergeFindings, type CheckResult, type FindingObject } from './objects/health/finding.ts';
+export { dataChangedMs } from './kinds/meta/data-changes.ts';
+export {
+  explanationOf,
+  mergeFindings,
+  type CheckResult,
+  type FindingObject,
+} from './objects/health/finding.ts';
 export { grantIn, type Grant } from './objects/users/grants.ts';
 export { makeAdministrator } from './zone/pki/recovered-member.ts';
 export { createLoginCertificate } from './zone/pki/x509-authority.ts';

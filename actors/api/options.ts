@@ -21,7 +21,7 @@ import type { AnsweredRequest } from './request-labels.ts';
 import type { CredentialChecks } from './users/credential-checks.ts';
 import type { OidcAuthenticators } from './users/oidc/authenticators.ts';
 import type { WatchUse } from './watch/watch-count.ts';
-import type { UserWrite } from '../objects/history/change-history.ts';
+import type { UserWrite } from '../objects/history/recorded-writes.ts';
 
 /** The numbers of open watches, of seats in use (an expensive request has several), and of waiting requests. */
 export interface ApiCounters {

@@ -23,7 +23,7 @@ import type { Measuring } from './metrics/measuring.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { OpenedParts, PeerParts, NodeParts } from '../resources/peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
-import type { UserWrite } from '../objects/history/change-history.ts';
+import type { UserWrite } from '../objects/history/recorded-writes.ts';
 
 /** A peer calls these members in the order in which they are declared. Only `start` may have side effects. */
 export interface Feature {

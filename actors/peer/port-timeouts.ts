@@ -47,6 +47,7 @@ const DRIVER: PortGuards<ContainerDriver> = {
   connect: { ...QUERY, discard: (late) => late.ok && late.value.destroy() },
   freeze: { isResult: false, timeoutMs: (_ids, timeoutMs) => timeoutMs + QUERY_TIMEOUT_MS },
   usage: VALUE,
+  limitUsage: VALUE,
   networkUsage: VALUE,
   listeningPorts: VALUE,
   isClosingConnections: VALUE,

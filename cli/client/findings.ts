@@ -5,7 +5,7 @@ import { asFailure, isNotFound, refused } from '../shell/failure.ts';
 import type { Client } from './client.ts';
 
 /** The peer may wait for other peers, for ports and for logs. */
-const FINDINGS_TIMEOUT_MS = 20_000;
+const FINDINGS_TIMEOUT_MS = 30_000;
 
 /** The findings of a namespace, or of all if it is empty. `query` has the parameters of the resource. */
 export async function listFindings(

@@ -135,17 +135,41 @@ export interface Traffic {
   readonly errorShare: number;
 }
 
-/** The traffic to these Services; undefined if there is no series. A split route's label lists several Services. */
+export const LATENCY_PATH: string = `/prometheus/api/v1/query?query=${encodeURIComponent(
+  'histogram_quantile(0.95, sum by (namespace, service, le) (rate(skein_ingress_response_duration_seconds_bucket[2m])))',
+)}`;
+
+/** A split route's label lists several Services. */
+const seriesOf = (
+  answer: InstantAnswer | undefined,
+  namespace: string,
+  services: readonly string[],
+): NonNullable<NonNullable<InstantAnswer['data']>['result']> =>
+  (answer?.data?.result ?? []).filter(
+    ({ metric }) =>
+      metric['namespace'] === namespace &&
+      (metric['service'] ?? '').split(',').some((one) => services.includes(one)),
+  );
+
+/** The 95th percentile of the slowest of these Services, in seconds; undefined without requests. */
+export function latencyOf(
+  answer: InstantAnswer | undefined,
+  namespace: string,
+  services: readonly string[],
+): number | undefined {
+  const seconds = seriesOf(answer, namespace, services)
+    .map(({ value }) => Number(value[1]))
+    .filter(Number.isFinite);
+  return seconds.length === 0 ? undefined : Math.max(...seconds);
+}
+
+/** The traffic to these Services; undefined if there is no series. */
 export function trafficOf(
   answer: InstantAnswer | undefined,
   namespace: string,
   services: readonly string[],
 ): Traffic | undefined {
-  const series = (answer?.data?.result ?? []).filter(
-    ({ metric }) =>
-      metric['namespace'] === namespace &&
-      (metric['service'] ?? '').split(',').some((one) => services.includes(one)),
-  );
+  const series = seriesOf(answer, namespace, services);
   const sum = (some: typeof series): number =>
     some.reduce((all, { value }) => all + Number(value[1]), 0);
   const rate = sum(series);

@@ -1,6 +1,10 @@
 // Lists recent changes, the newest first: creations, rollouts, restarts, moves, and machines that joined or left.
 
-import type { ChangeObject, RecordedChange } from '../../actors/objects/history/change.ts';
+import {
+  type ChangeObject,
+  type RecordedChange,
+  userText,
+} from '../../actors/objects/history/change.ts';
 import { fieldText } from '../../actors/objects/history/field-changes.ts';
 import { plural } from './health.ts';
 import type { Controller, ClusterEvent, Node, Peer } from './objects.ts';
@@ -69,10 +73,6 @@ export function fieldsText({ fields, moreFields }: RecordedChange, limit = FIELD
     ', ',
   );
 }
-
-/** A user's name without the prefix of invited users and ServiceAccounts. */
-export const userText = (user: string): string =>
-  user.replace(/^(system:serviceaccount:[^:]+|user):/, '');
 
 export const newestFirst = (recorded: readonly ChangeObject[]): readonly ChangeObject[] =>
   recorded.toReversed().sort((a, b) => b.status.time.localeCompare(a.status.time));

@@ -111,6 +111,8 @@ export interface LogLine {
   readonly text: string;
   /** True if the line's pod has been deleted. */
   readonly gone?: boolean;
+  /** A failed request, as the ingress proxy has logged it. `pod` is then the name of its Service. */
+  readonly isRequest?: boolean;
   /** Not a log line, but a note about missing lines. */
   readonly gap?: boolean;
 }

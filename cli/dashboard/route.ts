@@ -4,14 +4,22 @@ import type { Subject } from '../../actors/objects/health/finding.ts';
 import { idOf } from './objects.ts';
 
 /** The pages that have no parameter, by the name in their URL. */
-const PLAIN_PAGES = ['map', 'machines', 'services', 'storage', 'jobs', 'alerts'] as const;
+const PLAIN_PAGES = [
+  'applications',
+  'map',
+  'machines',
+  'services',
+  'storage',
+  'jobs',
+  'alerts',
+] as const;
 
-export type ListName = Exclude<(typeof PLAIN_PAGES)[number], 'map'>;
+export type ListName = Exclude<(typeof PLAIN_PAGES)[number], 'applications' | 'map'>;
 
 export type Route =
   | { readonly page: 'now' | (typeof PLAIN_PAGES)[number] }
   /** One object with its findings. */
-  | { readonly page: 'about'; readonly subject: Subject }
+  | { readonly page: 'about'; readonly subject: Subject; readonly query?: URLSearchParams }
   /** `find` is the text of the filter field. */
   | { readonly page: 'workloads'; readonly find: string }
   /** The id of a workload is `NAMESPACE/KIND/NAME`. */
@@ -80,7 +88,7 @@ function aboutRoute(pathname: string, query: URLSearchParams): Route | undefined
   const subject = { kind, namespace: space === '-' ? '' : space, name };
   return WORKLOAD_KINDS.includes(kind)
     ? { page: 'workload', id: idOf(subject), query }
-    : { page: 'about', subject };
+    : { page: 'about', subject, ...(query.size > 0 && { query }) };
 }
 
 export function parseRoute(hash: string): Route {

@@ -136,7 +136,7 @@ function stateOf(
   if (found === 'unknown')
     return { health: found, word: ready < wanted ? 'partly ready' : 'running' };
   // Ready pods may still fail every request.
-  if (ready >= wanted && isNew && trouble === undefined)
+  if (ready >= wanted && trouble === undefined)
     return { health: found, word: found === 'fault' ? 'failing' : 'needs attention' };
   // One cause can stop some workloads and only degrade others.
   return {

@@ -14,8 +14,8 @@ export interface Diagnosis {
   };
 }
 
-/** The queried peer waits up to 3 s for the other peers. */
-const DIAGNOSIS_TIMEOUT_MS = 15_000;
+/** The queried peer waits for the other peers, for ports, metrics and logs. */
+const DIAGNOSIS_TIMEOUT_MS = 30_000;
 
 const plural = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`;
 
@@ -61,4 +61,4 @@ export const isHealthy = ({ status }: Diagnosis): boolean =>
   status.omitted === 0 && status.findings.every(({ severity }) => severity !== 'fault');
 
 export const requestDiagnosis = ({ api }: Client): Promise<Diagnosis> =>
-  api.diagnoses.get('self', { timeoutMs: DIAGNOSIS_TIMEOUT_MS });
+  api.diagnoses.get('self', { query: { logs: 'true' }, timeoutMs: DIAGNOSIS_TIMEOUT_MS });

@@ -6,7 +6,16 @@ import { MACHINES } from '../torture/containers/shop.ts';
 import { eventually } from '../until.ts';
 import { openFaultCluster, saysOnPage, subjectOf } from './faults/fault-cluster.ts';
 import type { FaultCluster, NotifiedAlert } from './faults/fault-cluster.ts';
-import { claim, CLAIMED, ingress, mounting, service, web, type Fault } from './faults/fault.ts';
+import {
+  claim,
+  CLAIMED,
+  ingress,
+  mounting,
+  service,
+  web,
+  type Fault,
+  IMAGE,
+} from './faults/fault.ts';
 import { ROUTING_FAULTS } from './faults/routing-faults.ts';
 import { CONTAINER_FAULTS, JOB_FAULTS, PLACEMENT_FAULTS } from './faults/workload-faults.ts';
 import { useSite } from './site-fixture.ts';
@@ -15,6 +24,7 @@ import { useSite } from './site-fixture.ts';
 const ALERT_DELAY_MS = 11 * 60_000;
 
 const FAULTS = [...ROUTING_FAULTS, ...CONTAINER_FAULTS, ...PLACEMENT_FAULTS, ...JOB_FAULTS];
+const COMPOSE_KINDS = ['Deployment', 'DaemonSet', 'Job', 'CronJob', 'Service'];
 const onM3 = { nodeSelector: { 'kubernetes.io/hostname': 'm3' } };
 
 describe('the catalogue of faults', function () {
@@ -71,6 +81,40 @@ describe('the catalogue of faults', function () {
     }
   });
 
+  describe('with the same verdict in why, doctor, alerts and compose ps', () => {
+    before(() => cluster.run(`echo 'services: { web: { image: ${IMAGE} } }' > compose.yaml`));
+
+    /** The commands whose output lacks the finding's verdict or cause. */
+    async function dissentOn(fault: Fault): Promise<readonly string[]> {
+      const { impact, title, cause = '', subject, affects } = await cluster.found(fault);
+      const isService = [subject, ...affects].some(
+        ({ kind, name }) => name === 'web' && COMPOSE_KINDS.includes(kind),
+      );
+      const expected = [
+        [`why ${fault.asked ?? 'deployment/web'} -n ${fault.name}`, `${impact}: ${title}`],
+        ['doctor', title],
+        ...(fault.isNotAlerted === true ? [] : [[`alerts -n ${fault.name}`, title]]),
+        ...(isService ? [[`compose ps -p ${fault.name}`, `${impact}: ${title}`]] : []),
+      ] as const;
+      const dissent: string[] = [];
+      for (const [command, verdict] of expected) {
+        const { output } = await site().machine('m1').tryRun(`skein ${command}`);
+        if (!output.includes(verdict) || !output.includes(cause.replace(/\.$/, '')))
+          dissent.push(`${command} lacks ${verdict}, ${cause}: ${output.slice(0, 1_000)}`);
+      }
+      return dissent;
+    }
+
+    for (const fault of FAULTS) {
+      it(fault.name, () =>
+        eventually(
+          () => dissentOn(fault),
+          (dissent) => dissent.length === 0,
+        ),
+      );
+    }
+  });
+
   describe('in the dashboard', () => {
     let texts: readonly string[];
     before(async () => {
@@ -81,8 +125,13 @@ describe('the catalogue of faults', function () {
         ),
       );
     });
-    for (const [at, fault] of FAULTS.entries())
-      it(fault.name, () => assert.match(texts[at]!, saysOnPage(fault)));
+    for (const [at, fault] of FAULTS.entries()) {
+      it(fault.name, async () => {
+        assert.match(texts[at]!, saysOnPage(fault));
+        assert.match(texts[at]!, new RegExp((await cluster.found(fault)).impact, 'i'));
+        assert.doesNotMatch(texts[at]!, /, healthy/);
+      });
+    }
   });
 
   describe('beside a machine that is powered off', () => {

@@ -52,7 +52,7 @@ describe('alerts from the command line', () => {
       },
       source: () => ({ cluster: 'office', dashboard: '' }),
     };
-    api = await startApiServer({ extras: alertResources(parts), store });
+    api = await startApiServer({ extras: alertResources(parts, async () => []), store });
     for (const name of ['kube-system', 'shop']) await api.skein(['create', 'namespace', name]);
   });
   after(() => api.close());

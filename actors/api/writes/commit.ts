@@ -17,7 +17,7 @@ import { awaitReplication } from '../federation/replication-wait.ts';
 import { namesOf, type Exchange } from '../exchange.ts';
 import { fromSkeinError, unavailable } from '../status.ts';
 import { checkDefinition, underDefinition } from './definition-writes.ts';
-import { RECORDED_KINDS, type UserWrite } from '../../objects/history/change-history.ts';
+import { isRecorded, type UserWrite } from '../../objects/history/recorded-writes.ts';
 
 /** The timeout of a write. Clients are promised a response within 5 s, plus the time in queues and webhooks. */
 const WRITE_TIMEOUT_MS = 4_800;
@@ -108,9 +108,8 @@ function recordedWrite(
   { gateway, route, user }: Exchange,
   { type, kind, object }: ObjectWrite,
 ): UserWrite | undefined {
-  const isDeletion = route.verb.startsWith('delete');
-  const isRecorded = kind === 'Namespace' ? isDeletion : RECORDED_KINDS.has(kind);
-  if (!isRecorded || route.subresource === 'status') return undefined;
+  if (!isRecorded(kind, route.subresource)) return undefined;
+  const isDeletion = route.verb.startsWith('delete') || route.subresource === 'eviction';
   const { namespace = '', name = '' } = object.metadata ?? {};
   const before = type === 'create' ? undefined : gateway.objects.view.get(kind, namespace, name);
   return { kind, user: user.name, before, after: object, isDeletion };

@@ -5,6 +5,11 @@ import type { HostResolver } from './external-hosts.ts';
 import type { WorkerActivity } from './proxy-activity.ts';
 import type { ProxySite } from './proxy-site.ts';
 import type { TrafficTotals } from './proxy-traffic.ts';
+import type { FailedRequest } from '../../objects/ingress/failed-requests.ts';
+import type { ServerTotals } from './server-traffic.ts';
+
+/** `service` is `NAMESPACE/SERVICE`. */
+export type FailureListener = (service: string, requests: readonly FailedRequest[]) => void;
 
 export interface HttpProxy {
   /**
@@ -25,6 +30,10 @@ export interface HttpProxy {
   readonly workerUid?: () => number | undefined;
   /** The requests of each Service since this peer started. Never fails: without an answer, the totals stay the same. */
   readonly traffic?: () => Promise<TrafficTotals>;
+  /** The same requests by server, as of the last call of `traffic`. */
+  readonly serverTraffic?: () => ServerTotals;
+  /** Sets the function that gets the failed requests which `traffic` has found. */
+  readonly onFailures?: (listener: FailureListener) => void;
   /** What is happening in these sections, the newest worker first. Undefined while the proxy does not answer. */
   readonly activity?: (
     sections: readonly string[],

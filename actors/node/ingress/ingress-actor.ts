@@ -31,6 +31,7 @@ import {
   statusWithOldConfiguration,
   statusWithOldProgram,
 } from './proxy-status.ts';
+import { startServerExclusion } from './exclusion/server-exclusion.ts';
 
 /** Changes within this time are handled together. */
 const SETTLE_MS = 50;
@@ -58,6 +59,14 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
     const state: IngressState = {
       ...options,
       paced,
+      exclude: startServerExclusion({
+        proxy: options.proxy,
+        sendRequest: options.sendRequest,
+        routes: () => state.routes,
+        changed: noted,
+        clock: ctx.clock,
+        spawn: ctx.spawn,
+      }),
       changes: pending,
       endpointHealth: createEndpointHealthTracker(
         { node: options.nodeName },
@@ -205,8 +214,9 @@ function serve(state: IngressState, ctx: Ctx): void {
   state.flushing = state.flushes.splice(0);
   state.holds?.show(routes, site.sections);
   const maps = { ...site.maps, holds: state.holds?.entries() ?? {} };
+  const sections = state.exclude(site.sections);
   ctx.run(
-    () => proxy.serve({ ...site, maps }),
+    () => proxy.serve({ ...site, sections, maps }),
     (outcome) => ({ type: 'served', outcome }),
   );
 }
@@ -246,6 +256,7 @@ function known(state: IngressState, backend: HttpBackend): readonly ProxyServer[
 /** There is nothing to serve: stops the proxy, which frees its ports for other programs. */
 function stopProxy(state: IngressState, ctx: Ctx): void {
   state.holds?.show(undefined, []);
+  state.exclude([]);
   for (const done of state.flushes.splice(0)) done();
   if (!state.mayRun) return;
   state.mayRun = false;

@@ -14,6 +14,8 @@ import type { HttpProxy } from './http-proxy.ts';
 import type { IngressDependencies, PendingChanges } from './ingress-changes.ts';
 import type { ServerReachability } from './proxy-servers.ts';
 import type { ProxyServer } from './proxy-site.ts';
+import type { ExcludeServers } from './exclusion/server-exclusion.ts';
+import type { RequestProxy } from '../../objects/ingress/proxy-response.ts';
 
 export interface IngressOptions
   extends IngressDependencies, Pick<ServerReachability, 'listenerOf'> {
@@ -22,6 +24,8 @@ export interface IngressOptions
   readonly machine?: Pick<AddressSource, 'watch'>;
   /** Absent if no requests are held. */
   readonly holds?: (Pick<HoldTable, 'entries'> & Pick<ServedProxy, 'show'>) | undefined;
+  /** Probes the replicas that have stopped answering. */
+  readonly sendRequest?: RequestProxy | undefined;
   /** `readiness` is undefined if there is nothing to serve. */
   readonly report: (readiness: IngressReadiness | undefined) => void;
 }
@@ -61,6 +65,7 @@ export interface IngressState extends IngressOptions {
   logged: string;
   readonly stops: readonly (() => void)[];
   readonly paced: PacedTable;
+  readonly exclude: ExcludeServers;
   /** The table that was last served. */
   routes: RouteTable | undefined;
   isSettling: boolean;

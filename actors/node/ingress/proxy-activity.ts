@@ -12,6 +12,10 @@ export interface ServerActivity {
   readonly running: number;
   /** WebSockets and event streams. */
   readonly streams: number;
+  /** The requests that it was given. */
+  readonly sent: number;
+  /** Those of them whose response has begun. */
+  readonly answered: number;
   /** The requests that have ended. */
   readonly responses: number;
   /** Those of them with a status of 500 or more, or without a valid response. */
@@ -75,6 +79,8 @@ export function parseActivity(pid: number, text: string): WorkerActivity {
       isInUse: !cell('status').startsWith('MAINT'),
       running: Math.max(0, sum('scur') - ownStreams),
       streams: ownStreams,
+      sent: sum('stot'),
+      answered: sum(...RESPONSE_COLUMNS),
       responses: sum(...RESPONSE_COLUMNS, 'eresp'),
       failures: sum('hrsp_5xx', 'eresp'),
     });

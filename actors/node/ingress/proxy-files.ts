@@ -31,6 +31,7 @@ import {
 } from './proxy-traffic.ts';
 import { hasExact, MAPS, type LoadedSection, type LoadedSite } from './proxy-update.ts';
 import { sectionText } from './section-text.ts';
+import { FAILURE_RING, FAILURE_RULES } from '../../objects/ingress/failed-requests.ts';
 
 /** Where a proxy listens and keeps its files. */
 export interface ProxyEnvironment {
@@ -156,6 +157,7 @@ function configuration(site: LoadedSite, environment: ProxyEnvironment): readonl
       ...(canHold ? [`  lua-load ${HOLD_SCRIPT_FILE}`] : []),
     ]),
     '  tune.ssl.default-dh-param 2048',
+    ...FAILURE_RING,
     ...[...userlists.values()].flat(),
     'defaults',
     '  mode http',
@@ -353,6 +355,7 @@ function frontend(site: LoadedSite, environment: ProxyEnvironment): readonly str
     ...doors.flatMap((listener) => httpListener(listener, site, environment)),
     ...(hasSelf ? [self] : []),
     ...connectionLines(site.options),
+    ...FAILURE_RULES,
     ...STREAM_RULES,
     ...LATENCY_RULES,
     // Paths with dot segments resolve to a different path than the one that selects the route.

@@ -45,6 +45,8 @@ export interface ProxySection {
   /** The options after each server's address. */
   readonly serverOptions: string;
   readonly servers: readonly ProxyServer[];
+  /** The addresses of further servers, which get no requests because they have stopped answering. */
+  readonly excluded?: readonly string[] | undefined;
   /** The `userlist` section that the lines refer to. */
   readonly userlist?: readonly string[];
   /** The certificates and keys that the server options refer to. */

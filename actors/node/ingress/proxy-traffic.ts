@@ -1,7 +1,7 @@
 // Request metrics of the ingress proxy: the rules that count requests, and the totals of each Service. Pure.
 //
 // HAProxy counts the responses of each section by status class. It has no histograms, so a stick table counts them by
-// section and latency bucket. Both start at zero in each new worker, and the totals add up their increases.
+// section, latency bucket and server. Both start at zero in each new worker, and the totals add up their increases.
 
 import { fairShare } from '../../kinds/values/fair-share.ts';
 import type { HttpBackend } from '../../objects/ingress/http-routes.ts';
@@ -27,10 +27,11 @@ export const ARRIVAL_RULE = 'http-request set-var(txn.began) date(0,ms)';
 export const LATENCY_RULES: readonly string[] = [
   ARRIVAL_RULE,
   `http-response set-var(txn.bucket) date(0,ms),sub(txn.began),map_int(${LATENCY_MAP},${BOUNDS_MS.length})`,
-  `http-response track-sc1 be_name,concat(/,txn.bucket) table ${TABLE}`,
+  'http-response set-var(txn.server) srv_name',
+  `http-response track-sc1 be_name,concat(/,txn.bucket),concat(/,txn.server) table ${TABLE}`,
 ];
 
-/** Only the entries in use take memory. A key is a section's name, of at most 146 characters, and a bucket. */
+/** Only the entries in use take memory. A key is a section's name, of at most 146 characters, a bucket and a slot. */
 export const LATENCY_TABLE: readonly string[] = [
   `backend ${TABLE}`,
   '  stick-table type string len 160 size 100k store http_req_cnt',
@@ -63,10 +64,15 @@ const noCounts = (): number[] =>
 export interface TrafficReading {
   readonly pid: number;
   readonly sections: ReadonlyMap<string, Counts>;
+  /** By `SECTION/SLOT`: one count for each latency bucket. */
+  readonly slots: ReadonlyMap<string, Counts>;
 }
 
 /** The counts of each Service, by `NAMESPACE/SERVICE`. */
 export type TrafficTotals = ReadonlyMap<string, Counts>;
+
+/** A proxy that an earlier release has started names no slot. */
+const TABLE_ENTRY = / key=([^\s/]+)\/(\d+)(?:\/(\S*))? .*http_req_cnt=(\d+)/g;
 
 /** Parses the output of `TRAFFIC_COMMAND`. Undefined if the output is incomplete. */
 export function parseTraffic(text: string): TrafficReading | undefined {
@@ -79,11 +85,15 @@ export function parseTraffic(text: string): TrafficReading | undefined {
     const counts = line.split(',', first + CLASSES.length).slice(first);
     sections.set(name!, Object.assign(noCounts(), counts.map(Number)));
   }
-  for (const [, name, bucket, count] of text.matchAll(/ key=(\S+)\/(\d+) .*http_req_cnt=(\d+)/g)) {
+  const slots = new Map<string, number[]>();
+  for (const [, name, bucket, slot, count] of text.matchAll(TABLE_ENTRY)) {
     const counts = sections.get(name!);
-    if (counts !== undefined) counts[CLASSES.length + Number(bucket)] = Number(count);
+    if (counts === undefined) continue;
+    counts[CLASSES.length + Number(bucket)]! += Number(count);
+    const ofSlot = slots.get(`${name}/${slot}`) ?? noCounts().slice(CLASSES.length);
+    slots.set(`${name}/${slot}`, ofSlot.with(Number(bucket), Number(count)));
   }
-  return { pid: Number(pid), sections };
+  return { pid: Number(pid), sections, slots };
 }
 
 interface CountedSection {
@@ -112,6 +122,18 @@ export function retainTotals(
   return new Map(counted.map((service) => [service, totals.get(service) ?? noCounts()]));
 }
 
+/** A stick table's counters wrap at 32 bits, and a full table drops its oldest entries. */
+export const increaseOf = (counts: Counts, earlier: Counts = []): Counts =>
+  counts.map((count, i) => (count < (earlier[i] ?? 0) ? count : count - (earlier[i] ?? 0)));
+
+/** Whether a section has had a response with 4xx or 5xx between two readings. A client that leaves counts as 4xx. */
+export const hasFailures = (before: TrafficReading, now: TrafficReading): boolean =>
+  [...now.sections].some(([name, counts]) =>
+    increaseOf(counts, before.pid === now.pid ? before.sections.get(name) : [])
+      .slice(CLASSES.indexOf('4xx'), CLASSES.length)
+      .some((increase) => increase > 0),
+  );
+
 /** Adds what the proxy has counted between two readings. */
 export function addTraffic(
   totals: TrafficTotals,
@@ -125,12 +147,10 @@ export function addTraffic(
     const counts = now.sections.get(name);
     if (total === undefined || counts === undefined) continue;
     const earlier = before.pid === now.pid ? before.sections.get(name) : undefined;
-    const added = counts.map((count, i) => {
-      const increase = count - (earlier?.[i] ?? 0);
-      // A stick table's counters wrap at 32 bits, and a full table drops its oldest entries.
-      return total[i]! + (increase < 0 ? count : increase);
-    });
-    next.set(service, added);
+    next.set(
+      service,
+      increaseOf(counts, earlier).map((increase, i) => total[i]! + increase),
+    );
   }
   return next;
 }

@@ -39,6 +39,7 @@ const PARAMETERS = [
   'limit',
   'context',
   'events',
+  'requests',
 ];
 /** Parameters that any API request may have. */
 const COMMON_PARAMETERS = ['timeout', 'pretty'];
@@ -121,11 +122,11 @@ export function readLogQuery(query: URLSearchParams, nowMs: number): Result<LogQ
   const most = context.value === 0 ? LINES_LIMIT : LINES_WITH_CONTEXT_LIMIT;
   const limit = readCount(query, 'limit', LINES_DEFAULT, most);
   if (!limit.ok) return limit;
-  const isOfEvents = query.get('events') === 'true';
+  const what = (['events', 'requests'] as const).find((one) => query.get(one) === 'true');
   return ok({
     node: query.get('node') ?? undefined,
     query: {
-      what: isOfEvents ? 'events' : 'logs',
+      what: what ?? 'logs',
       ...when('namespace', query.get('namespace')),
       ...when('pod', query.get('pod')),
       ...when('container', query.get('container')),

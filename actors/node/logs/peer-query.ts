@@ -18,7 +18,7 @@ const scoped = z.object({
 });
 
 export const peerLogQuery = z.object({
-  what: z.enum(['logs', 'events']),
+  what: z.enum(['logs', 'events', 'requests']),
   /** Search the replicas of this other peer's logs, not the queried peer's own. */
   copyOf: z
     .string()

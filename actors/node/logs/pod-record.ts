@@ -4,13 +4,14 @@ import { z } from 'zod';
 import type { Stored } from '../../kinds/kinds.ts';
 import { uidOfNamespace } from '../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../objects/objects.ts';
+import { hash64 } from '../../kinds/values/stable-hash.ts';
 
 const owner = z.object({ kind: z.string(), name: z.string() });
 
 export const podRecord = z.object({
   uid: z.string(),
-  /** The Events of a namespace are stored like the log of a pod. */
-  what: z.enum(['logs', 'events']),
+  /** The Events of a namespace, and the failed requests of a Service, are stored like the log of a pod. */
+  what: z.enum(['logs', 'events', 'requests']),
   namespace: z.string(),
   /** Distinguishes a namespace from a later namespace of the same name. */
   namespaceUid: z.string(),
@@ -74,6 +75,30 @@ export function recordOfEvents(namespace: string, view: View): PodRecord {
   return { uid, what: 'events', namespace, namespaceUid, name: '', labels: {}, owners: [] };
 }
 
+/** The log is named after the Service, and belongs to the workloads of its pods, so that searches for those find it. */
+export function recordOfRequests(
+  namespace: string,
+  service: string,
+  podNames: readonly string[],
+  view: View,
+): PodRecord {
+  const namespaceUid = uidOfNamespace(view, namespace);
+  const workloads = podNames
+    .flatMap((name) => view.get('Pod', namespace, name) ?? [])
+    .flatMap((pod) => ownersOf(pod, view).slice(-1));
+  const { metadata, spec } = view.get('Service', namespace, service) ?? {};
+  return {
+    uid: `${EVENTS}requests-${hash64(`${namespaceUid}/${namespace}/${service}`)}`,
+    what: 'requests',
+    namespace,
+    namespaceUid,
+    name: service,
+    labels: { ...metadata?.labels, ...spec?.selector },
+    owners: [...new Map(workloads.map((one) => [`${one.kind}/${one.name}`, one])).values()],
+  };
+}
+
+/** Whether the peer writes this log itself. It is not replicated. */
 export const isOfEvents = (uid: string): boolean => uid.startsWith(EVENTS);
 
 /** The workload that the logs are charged to in the archive's budget: all pods of a workload count as one. */

@@ -62,7 +62,10 @@ export interface Finding extends Subject {
   readonly severity?: 'warning' | 'critical';
   /** Names the subject and its fault, in one line. */
   readonly title: string;
+  /** The cause, as far as it is known. */
   readonly why?: string | undefined;
+  /** What differs from the time before the fault, the most telling first. These are facts, and not proven causes. */
+  readonly observations?: readonly string[];
   readonly evidence?: readonly Evidence[];
   readonly affects?: readonly Consequence[];
   /** The most likely remedy is first. */
@@ -92,6 +95,7 @@ export interface FindingStatus extends Required<
 > {
   readonly subject: Subject;
   readonly cause?: string;
+  readonly observations?: readonly string[];
   /** When the fault began, in RFC 3339. */
   readonly since?: string;
   /** Whether an alert fires for this finding. */
@@ -109,6 +113,17 @@ export interface FindingObject {
   };
   readonly status: FindingStatus;
 }
+
+/** What every output with room for one line says beside the title. */
+export const explanationOf = (
+  cause: string | undefined,
+  observations: readonly string[] = [],
+): string =>
+  [cause ?? [], observations.slice(0, cause ? 1 : 2)]
+    .flat()
+    .filter(Boolean)
+    .map((text) => text.replace(/\.$/, ''))
+    .join('. ');
 
 const ROUTES = /^(Ingress|Gateway|\w+Route|URL)$/;
 
@@ -138,3 +153,7 @@ export function mergeFindings<F extends FindingObject>(items: readonly F[]): rea
   }
   return [...merged.values()];
 }
+
+/** The words by which a log line calls itself an error. */
+export const ERROR_LINE: RegExp =
+  /\b(?:error|err|fatal|crit|critical|emerg|panic|exception|failed|cannot|can't|could not|unable to|refused|denied|timed out)\b|\w(?:Error|Exception)\b/i;

@@ -1,45 +1,20 @@
-// The change history of a namespace: which writes of users it has, what it says about each, and its limits. Pure.
+// The change histories of the namespaces and of the zone: their records, their limits, and who may read them. Pure.
 
-import { COMPOSE_PROJECT_LABEL } from '../../kinds/pod/compose-pod.ts';
 import { z } from 'zod';
-import { defineRecords } from '../../../consensus/index.ts';
-import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
+import { defineRecords, type StoreView } from '../../../consensus/index.ts';
+import { kindDefinition } from '../../kinds/kind-table.ts';
+import type { KindName, KindNames } from '../../kinds/kinds.ts';
+import type { ObjectView } from '../objects.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import type { RecordedChange } from './change.ts';
-import { fieldChanges, type FieldChange } from './field-changes.ts';
 
 export const CHANGES_LIMIT = 100;
-/** A controller that rewrites one object all the time must not push out everything else. */
+/** A controller that rewrites one object all the time, or many pods, must not push out everything else. */
 const OBJECT_CHANGES_LIMIT = 20;
 const HISTORY_LIMIT_CHARACTERS = 32_768;
-const FIELDS_LIMIT = 8;
-const TEXT_LIMIT = 120;
 
-/** The recorded kinds, each with the group and resource whose readers may see its changes. */
-export const RECORDED_KINDS: ReadonlyMap<string, readonly [group: string, resource: string]> =
-  new Map([
-    ['Deployment', ['apps', 'deployments']],
-    ['StatefulSet', ['apps', 'statefulsets']],
-    ['DaemonSet', ['apps', 'daemonsets']],
-    ['CronJob', ['batch', 'cronjobs']],
-    ['Service', ['', 'services']],
-    ['ConfigMap', ['', 'configmaps']],
-    ['Secret', ['', 'secrets']],
-    ['PersistentVolumeClaim', ['', 'persistentvolumeclaims']],
-    ['Ingress', ['networking.k8s.io', 'ingresses']],
-    ['NetworkPolicy', ['networking.k8s.io', 'networkpolicies']],
-    ['HTTPRoute', ['gateway.networking.k8s.io', 'httproutes']],
-  ]);
-
-/** A write that the API has committed for a user. */
-export interface UserWrite {
-  readonly kind: KindId;
-  readonly user: string;
-  /** Undefined for a new object. */
-  readonly before: KubernetesObject | undefined;
-  readonly after: KubernetesObject;
-  readonly isDeletion: boolean;
-}
+/** The name and the uid of the history of objects without a namespace. No namespace can have them. */
+export const ZONE_HISTORY = '_zone';
 
 const text = z.string();
 const changeSchema: z.ZodType<RecordedChange> = z.object({
@@ -48,8 +23,16 @@ const changeSchema: z.ZodType<RecordedChange> = z.object({
   action: z.enum(['created', 'changed', 'deleted']),
   kind: text,
   name: text,
+  resource: text.optional(),
   project: text.optional(),
-  fields: z.array(z.object({ field: text, before: text.optional(), after: text.optional() })),
+  fields: z.array(
+    z.object({
+      field: text,
+      before: text.optional(),
+      after: text.optional(),
+      sources: z.object({ before: text, after: text }).optional(),
+    }),
+  ),
   moreFields: z.number(),
 });
 
@@ -69,59 +52,31 @@ export const historyRule: RecordRule = {
       : 'only a member may extend a change history, and only the one that it has read',
 };
 
-type Data = Readonly<Record<string, string>>;
+export type MayList = (resource: Pick<KindNames, 'group' | 'plural'>, namespace: string) => boolean;
 
-function changedKeys(before: KubernetesObject, after: KubernetesObject): readonly FieldChange[] {
-  const [old, next] = [before, after].map((object) => {
-    const { data, binaryData } = object as { readonly data?: Data; readonly binaryData?: Data };
-    return new Map(Object.entries({ ...data, ...binaryData }));
-  }) as [Map<string, string>, Map<string, string>];
-  return [...new Set([...next.keys(), ...old.keys()])]
-    .filter((key) => old.get(key) !== next.get(key))
-    .map((key) => ({ field: `key ${key}${next.has(key) ? '' : ' removed'}` }));
+function resourceOf({ kind, resource }: RecordedChange): Parameters<MayList>[0] {
+  const [plural = '', ...group] = resource?.split('.') ?? [];
+  if (resource !== undefined) return { group: group.join('.'), plural };
+  const builtIn: ReturnType<typeof kindDefinition> | undefined = kindDefinition(kind as KindName);
+  return builtIn?.names ?? { group: '*', plural: '*' };
 }
 
-function changedFields({ kind, before, after, isDeletion }: UserWrite): readonly FieldChange[] {
-  if (before === undefined || isDeletion) return [];
-  if (kind === 'Secret' || kind === 'ConfigMap') return changedKeys(before, after);
-  // Annotations configure the proxy and the load balancer.
-  const hasSettings = kind === 'Ingress' || kind === 'Service';
-  const settingsOf = (object: KubernetesObject): object => ({
-    ...(object as { readonly spec?: object }).spec,
-    ...(hasSettings && { annotations: object.metadata?.annotations }),
+/** The changes of the kinds that the user may list, the newest first. An empty namespace is that of machines. */
+export function readableChanges(
+  records: Pick<StoreView, 'get'>,
+  view: Pick<ObjectView, 'get'>,
+  namespace: string,
+  mayList: MayList,
+): readonly RecordedChange[] {
+  const history = historyRecords.at(namespace || ZONE_HISTORY).read(records);
+  const uid = namespace === '' ? ZONE_HISTORY : view.get('Namespace', '', namespace)?.metadata.uid;
+  if (history === undefined || history.namespaceUid !== uid) return [];
+  const verdicts = new Map<string, boolean>();
+  return history.changes.filter((change) => {
+    const key = change.resource ?? change.kind;
+    if (!verdicts.has(key)) verdicts.set(key, mayList(resourceOf(change), namespace));
+    return verdicts.get(key);
   });
-  return fieldChanges(settingsOf(before), settingsOf(after));
-}
-
-function shortened(value: string): string {
-  const brief = value.replace(/(@sha256:\w{12})\w+/, '$1');
-  return brief.length > TEXT_LIMIT
-    ? `${brief.slice(0, TEXT_LIMIT - 1).replace(/[\ud800-\udbff]$/, '')}…`
-    : brief;
-}
-
-/** Undefined for a write that changes no setting, and for the records that Helm and `skein deploy` keep. */
-export function changeOf(write: UserWrite, timeMs: number): RecordedChange | undefined {
-  const { kind, user, before, after, isDeletion } = write;
-  const { name = '', labels = {} } = after.metadata ?? {};
-  if (labels['owner'] === 'helm' || 'skein.dev/compose-record' in labels) return undefined;
-  const action = isDeletion ? 'deleted' : before === undefined ? 'created' : 'changed';
-  const fields = changedFields(write);
-  if (action === 'changed' && fields.length === 0) return undefined;
-  return {
-    time: new Date(timeMs).toISOString(),
-    user: shortened(user),
-    action,
-    kind,
-    name,
-    project: labels[COMPOSE_PROJECT_LABEL],
-    fields: fields.slice(0, FIELDS_LIMIT).map((one) => ({
-      field: shortened(one.field),
-      before: one.before && shortened(one.before),
-      after: one.after && shortened(one.after),
-    })),
-    moreFields: Math.max(0, fields.length - FIELDS_LIMIT),
-  };
 }
 
 /** The history with further changes, within its limits. A change that it has already is not repeated. */
@@ -137,7 +92,7 @@ export function extendHistory(
   const retained: RecordedChange[] = [];
   let size = 0;
   for (const [{ length }, change] of newestFirst) {
-    const object = `${change.kind}/${change.name}`;
+    const object = change.kind === 'Pod' ? change.kind : `${change.kind}/${change.name}`;
     const count = counts.get(object) ?? 0;
     if (count === OBJECT_CHANGES_LIMIT) continue;
     size += length;

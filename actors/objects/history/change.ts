@@ -8,9 +8,11 @@ export interface RecordedChange {
   readonly action: 'created' | 'changed' | 'deleted';
   readonly kind: string;
   readonly name: string;
+  /** `PLURAL.GROUP`, for a custom resource. */
+  readonly resource?: string | undefined;
   /** The Compose project of the object. */
   readonly project?: string | undefined;
-  /** Of a ConfigMap or Secret only the names of keys. */
+  /** Of a ConfigMap, a Secret or a custom resource only the names. */
   readonly fields: readonly FieldChange[];
   /** How many further fields changed. */
   readonly moreFields: number;
@@ -21,3 +23,7 @@ export interface ChangeObject {
   readonly metadata: { readonly namespace: string; readonly name: string };
   readonly status: RecordedChange;
 }
+
+/** A user's name without the prefix of invited users and ServiceAccounts. */
+export const userText = (user: string): string =>
+  user.replace(/^(system:serviceaccount:[^:]+|user):/, '');

@@ -6,6 +6,8 @@ export interface FieldChange {
   /** Undefined if the field was not set. */
   readonly before?: string | undefined;
   readonly after?: string | undefined;
+  /** For a key without values: the names of the Secrets or ConfigMaps that had the old and the new one. */
+  readonly sources?: { readonly before: string; readonly after: string } | undefined;
 }
 
 /** The leaves of a value by their paths. List items are identified by their names, and lists of text are one leaf. */

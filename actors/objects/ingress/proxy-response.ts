@@ -12,6 +12,8 @@ export type ProxyResponse =
   | { readonly error: string; readonly isTimeout?: boolean }
   | {
       readonly status: number;
+      /** Until the headers came. */
+      readonly durationMs?: number;
       readonly location?: string | undefined;
       /** Why a browser would refuse the certificate. `isUntrusted`: only because it does not know the issuer. */
       readonly certificate?:

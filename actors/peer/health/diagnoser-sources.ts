@@ -1,6 +1,5 @@
 // Connects the diagnoser to what other features know: routes, network policies, zones, the scheduler, and pod logs.
 
-import { readLogQuery } from '../../node/logs/log-query.ts';
 import { partyOfPod } from '../../node/routing/policies/policies-in-view.ts';
 import { refusalIn } from '../../node/routing/policies/policy-evaluator.ts';
 import { runtimeHandlerOf } from '../../objects/containers/runtime-handler.ts';
@@ -17,8 +16,23 @@ import { proxyPolicyProblems } from '../ingress/feature.ts';
 import type { OpenedParts } from '../../resources/peer-parts.ts';
 import { clusterSnapshot } from '../../zone/scheduling/cluster-snapshot.ts';
 import type { PeerPorts } from '../peer-ports.ts';
+import {
+  createComparisonReadings,
+  type SearchLogs,
+} from '../../zone/health/comparison/comparison-readings.ts';
+import type { ObjectView } from '../../objects/objects.ts';
 
 const VERDICTS_LIMIT = 5;
+const SEARCHED_NODES_LIMIT = 32;
+
+/** In a large zone, only the nodes on which the namespace has pods now. */
+function nodesToSearch(view: ObjectView, namespace: string): readonly string[] {
+  const nodes =
+    view.count('Node') <= SEARCHED_NODES_LIMIT
+      ? view.list('Node').map(({ metadata }) => metadata.name)
+      : view.list('Pod', namespace).flatMap(({ spec }) => spec?.nodeName ?? []);
+  return [...new Set(nodes)].slice(0, 4 * SEARCHED_NODES_LIMIT);
+}
 
 export function diagnoserSources(
   parts: OpenedParts,
@@ -27,6 +41,13 @@ export function diagnoserSources(
 ): DiagnoserDependencies {
   const { store, federation } = parts;
   const { view } = parts.objects;
+  const searchLogs: SearchLogs = async (query) => {
+    const scope = [{ uid: uidOfNamespace(view, query.namespace) ?? '' }];
+    const everything = { selector: [], contains: [], not: [], regexp: [], context: 0 };
+    const nodes = nodesToSearch(view, query.namespace);
+    const { lines } = await logSearch().search({ ...everything, ...query, scope }, nodes);
+    return lines.filter(({ isGap }) => isGap !== true);
+  };
   return {
     view,
     records: store.view,
@@ -52,20 +73,7 @@ export function diagnoserSources(
             `${node}: ${reason}${remedy === undefined ? '' : `; ${remedy}`}`,
         ),
     readLog: streams.logs,
-    searchJobLog: async (namespace, name, lines) => {
-      const asked = new URLSearchParams({
-        namespace,
-        kind: 'Job',
-        name,
-        since: '24h',
-        limit: String(lines),
-      });
-      const read = readLogQuery(asked, clock.wallMs());
-      if (!read.ok) return [];
-      const scope = [{ uid: uidOfNamespace(view, namespace) ?? '' }];
-      const nodes = view.list('Node').map(({ metadata }) => metadata.name);
-      const found = await logSearch().search({ ...read.value.query, scope }, nodes);
-      return found.lines.map(({ text }) => text);
-    },
+    searchLogs,
+    comparisons: createComparisonReadings(searchLogs, series, clock),
   };
 }

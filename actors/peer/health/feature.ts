@@ -19,6 +19,7 @@ import { diagnoserSources } from './diagnoser-sources.ts';
 import { diagnosisResources } from '../../resources/health/diagnosis-resources.ts';
 import { surveyNode } from './node-survey.ts';
 import { probes } from '../../resources/health/probe/probe-resource.ts';
+import { diagnoseObjects } from '../../zone/health/diagnoser.ts';
 
 export const healthFeature: Feature = {
   duties: ({ parts, ports, ports: { api, clock }, ...readers }) =>
@@ -47,14 +48,17 @@ export const healthFeature: Feature = {
     const { notifyReceiver: notify } = ports.api;
     spawnDoctor(peer);
     if (options.safeMode === undefined) watchQuorum(parts, notify);
-    const alerts =
-      notify && alertResources({ ...parts, clock, notify, source: () => clusterIdentityOf(parts) });
     const readers = {
       streams: peer.streams,
       logSearch: () => peer.logSearch,
       series: () => peer.measuring.series,
     };
     const diagnoser = diagnoserSources(parts, readers, ports);
+    const alerts =
+      notify &&
+      alertResources({ ...parts, clock, notify, source: () => clusterIdentityOf(parts) }, (query) =>
+        diagnoseObjects(diagnoser, query),
+      );
     return {
       resources: [
         ...diagnosisResources(examinationDependencies(parts, clock), diagnoser, parts.store),

@@ -26,6 +26,7 @@ import type { OpenedParts } from '../../resources/peer-parts.ts';
 import { supervision } from '../supervision.ts';
 import { requestReports } from '../../resources/ingress/request-reports.ts';
 import { ingressSettings } from '../../resources/ingress/settings-resource.ts';
+import { createFailedRequestLog } from './failed-request-log.ts';
 
 /** Finds the network policies that keep the proxy from the pods of an Ingress. */
 export const proxyPolicyProblems =
@@ -53,8 +54,11 @@ export const ingressFeature: Feature = {
     hostClaimsRule,
     ingressConfigRule,
   ],
-  start: ({ options, parts, node, holds }) => {
-    const ingress = node && spawnIngress(options.name, parts, node, holds);
+  start: ({ options, ports, parts, node, holds }) => {
+    const sendRequest = ports.api.requestProxy;
+    const ingress = node && spawnIngress(options.name, parts, node, { holds, sendRequest });
+    if (node?.logs?.isKept === true)
+      node.proxy?.onFailures?.(createFailedRequestLog(parts.objects.view, node.logs));
     if (ingress !== undefined)
       holds.attach('ingress', (done) => ingress.tell({ type: 'flush', done }));
     return {
@@ -73,7 +77,7 @@ function spawnIngress(
   nodeName: string,
   { system, mesh, objects, store, federation }: OpenedParts,
   { proxy, addresses, listeners, hasClusterAddresses, podNetwork, nftables, status }: RunningNode,
-  holds: IngressOptions['holds'],
+  requests: Pick<IngressOptions, 'holds' | 'sendRequest'>,
 ): ActorRef<IngressMessage> | undefined {
   if (proxy === undefined) return undefined;
   const identifyProxy = (): void => {
@@ -111,7 +115,7 @@ function spawnIngress(
     machine: addresses.machine,
     listenerOf,
     report,
-    holds,
+    ...requests,
     remoteZones: createRemoteZones(store, federation),
     podPaths: podNetwork?.podPaths,
   };

@@ -28,8 +28,9 @@ import type { StoreView } from '../../../consensus/index.ts';
 import { supervision } from '../supervision.ts';
 import type { ReadKubeletPage } from '../../objects/metrics/kubelet-api.ts';
 import { openKubelet } from './kubelet.ts';
-import { trafficSeries } from './ingress-series.ts';
+import { trafficSeries, serverSeries } from './ingress-series.ts';
 import { alertSeries } from './alert-series.ts';
+import { NO_SERVER_TOTALS } from '../../node/ingress/server-traffic.ts';
 
 export interface Measuring {
   readonly exposition: Exposition;
@@ -121,7 +122,13 @@ function keepSeries(
       readMachine,
       readContainers: driver.usage,
       readPodNetworks: driver.networkUsage,
-      measureIngress: traffic && (async () => trafficSeries(await traffic())),
+      readContainerLimits: driver.limitUsage,
+      measureIngress:
+        traffic &&
+        (async () => [
+          ...trafficSeries(await traffic()),
+          ...serverSeries(proxy.serverTraffic?.() ?? NO_SERVER_TOTALS, view),
+        ]),
       measureMachine: metrics.measureMachine,
       measureClaims: metrics.measureClaims,
       claimsInUse: volumes.claimsInUse,

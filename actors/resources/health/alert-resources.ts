@@ -1,6 +1,6 @@
 // Alerts as an API resource, and the list of all resources about alerts.
 
-import type { ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
+import type { ExtraResource, ExtraResources, ExtraRequest } from '../../api/extra-resources.ts';
 import { firingIn, idOf, isOrphan, type Alert } from '../../zone/health/alert.ts';
 import {
   deliveryRecords,
@@ -14,22 +14,72 @@ import { nameCell, textAt, type AlertDependencies } from './alert-dependencies.t
 import { receiverResources } from './receiver-resources.ts';
 import { ruleResource } from './rule-resource.ts';
 import { silenceResources } from './silence-resources.ts';
+import type { DiagnosisQuery } from '../../zone/health/diagnoser.ts';
+import { explanationOf, type Finding } from '../../objects/health/finding.ts';
+import { findingOfAlert } from '../../zone/health/finding-formats.ts';
+import { remedyText } from '../../zone/health/symptoms/remedies.ts';
+import { listAccess } from '../history/change-resource.ts';
+import { readerOf } from './diagnosis-resources.ts';
 
-export const alertResources = (deps: AlertDependencies): ExtraResources => [
-  alerts(deps),
+type Diagnose = (query: DiagnosisQuery) => Promise<readonly Finding[]>;
+
+export const alertResources = (deps: AlertDependencies, diagnose: Diagnose): ExtraResources => [
+  alerts(deps, diagnose),
   ruleResource(deps),
   ...silenceResources(deps),
   ...receiverResources(deps),
 ];
 
+type May = ExtraRequest['may'];
+
+/** The alerts of so many namespaces get the cause that `skein why` finds now. The others have the stored one. */
+const DIAGNOSED_NAMESPACES_LIMIT = 50;
+
+async function findingsBehind(
+  firing: readonly Alert[],
+  diagnose: Diagnose,
+  may: May,
+): Promise<readonly Finding[]> {
+  const current = firing.filter(
+    ({ sample, recoveredAtMs }) => (sample ?? recoveredAtMs) === undefined,
+  );
+  const namespaces = [...new Set(current.map(({ namespace }) => namespace))]
+    .filter(
+      (namespace) =>
+        namespace !== '' && listAccess(may)({ group: 'skein.dev', plural: 'findings' }, namespace),
+    )
+    .slice(0, DIAGNOSED_NAMESPACES_LIMIT);
+  const found = namespaces.map((namespace) => diagnose({ namespace, ...readerOf(may) }));
+  return (await Promise.all(found)).flat();
+}
+
+/** The cause depends on what the user may read, so it is not stored. */
+function withFinding(id: string, alert: Alert, findings: readonly Finding[]): Alert {
+  const finding = alert.namespace === '' ? undefined : findingOfAlert(id, findings);
+  if (finding === undefined) return alert;
+  const isOwn = idOf(finding) === id;
+  const explanation = explanationOf(finding.why, finding.observations);
+  const [remedy] = finding.remedies;
+  return {
+    ...alert,
+    title: isOwn && finding.rule === alert.rule ? finding.title : alert.title,
+    why: [isOwn ? '' : finding.title, explanation].filter(Boolean).join(': ') || alert.why,
+    remedy: remedy === undefined ? alert.remedy : remedyText(remedy),
+  };
+}
+
 /**
  * A user who may list alerts in a namespace sees the alerts about that namespace's objects. Alerts about machines
  * require that permission in all namespaces.
  */
-function alerts({ store, mesh, objects, clock }: AlertDependencies): ExtraResource {
-  const listed = (
+function alerts(
+  { store, mesh, objects, clock }: AlertDependencies,
+  diagnose: Diagnose,
+): ExtraResource {
+  const listed = async (
     namespace: string,
-  ): readonly { readonly metadata: { readonly name: string } }[] => {
+    may: May,
+  ): Promise<readonly ReturnType<typeof alertObject>[]> => {
     const nowMs = clock.wallMs();
     const set = [...silencesIn(store.view, objects.view).values()];
     const withdrawn = withdrawnNodes(objects.view.list('Node'));
@@ -52,9 +102,23 @@ function alerts({ store, mesh, objects, clock }: AlertDependencies): ExtraResour
         followers.map((one) => [one, id] as const),
       ),
     );
-    return [...firing]
-      .filter(([, alert]) => namespace === '' || alert.namespace === namespace)
-      .map(([id, alert]) => alertObject(id, alert, told.get(id), why(alert), causes.get(alert)));
+    const visible = [...firing].filter(
+      ([, alert]) => namespace === '' || alert.namespace === namespace,
+    );
+    const findings = await findingsBehind(
+      visible.map(([, alert]) => alert),
+      diagnose,
+      may,
+    );
+    return visible.map(([id, alert]) =>
+      alertObject(
+        id,
+        withFinding(id, alert, findings),
+        told.get(id),
+        why(alert),
+        causes.get(alert),
+      ),
+    );
   };
   return {
     plural: 'alerts',
@@ -71,8 +135,8 @@ function alerts({ store, mesh, objects, clock }: AlertDependencies): ExtraResour
       { name: 'Since', type: 'string', cell: textAt('status', 'since') },
       { name: 'Title', type: 'string', cell: textAt('spec', 'title') },
     ],
-    handler: ({ namespace, name }) => {
-      const items = listed(namespace);
+    handler: async ({ namespace, name, may }) => {
+      const items = await listed(namespace, may);
       if (name === '') return reply({ kind: 'AlertList', apiVersion, metadata: {}, items });
       const found = items.find(({ metadata }) => metadata.name === name);
       return found === undefined

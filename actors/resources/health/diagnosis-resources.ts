@@ -18,6 +18,8 @@ import {
 } from '../../zone/health/finding-formats.ts';
 import { silencedBy, silencesIn, withdrawnNodes } from '../../zone/health/silences.ts';
 import { apiVersion, refuse, reply, type BuiltBy } from '../extra-replies.ts';
+import type { Reader } from '../../zone/health/comparison/comparison.ts';
+import { listAccess } from '../history/change-resource.ts';
 
 /** An examination queries every machine, so lists of findings share it for this long. */
 const EXAMINATION_TTL_MS = 60_000;
@@ -28,7 +30,8 @@ type Records = Pick<Store, 'status' | 'view'>;
 const mayRead = (may: May, verb: string, resource: string): boolean =>
   may({ verb, group: 'skein.dev', resource, subresource: '', namespace: '', name: '' });
 
-const logAccess = (may: May): Pick<DiagnosisQuery, 'mayReadLogs'> => ({
+export const readerOf = (may: May): Reader => ({
+  mayList: listAccess(may),
   mayReadLogs: (namespace) =>
     may({ verb: 'get', group: '', resource: 'pods', subresource: 'log', namespace, name: '' }),
 });
@@ -68,13 +71,17 @@ const diagnoses = (
   singular: 'diagnosis',
   kind: 'Diagnosis',
   description:
-    'Checks all peers and objects, and responds with the findings of `skein doctor`. Any name is accepted.',
+    'Checks all peers and objects, and responds with the findings of `skein doctor`. Any name is accepted. With `logs=true`, it also reads the logs of workloads without a symptom.',
   verbs: ['get'],
-  handler: async ({ name, may }) => {
+  handler: async ({ name, query, may }) => {
     const [diagnosis, ofObjects] = await Promise.all([
       examined(),
       mayRead(may, 'list', 'findings')
-        ? diagnoseObjects(sources, { namespace: '', ...logAccess(may) })
+        ? diagnoseObjects(sources, {
+            namespace: '',
+            searchesLogs: query.get('logs') === 'true',
+            ...readerOf(may),
+          })
         : [],
     ]);
     const all = [...diagnosis.findings, ...ofObjects.filter(addsToChecks).map(checkResultOf)];
@@ -151,10 +158,10 @@ const findings = (
   singular: 'finding',
   kind: 'Finding',
   description:
-    'What is wrong now, worst first: each root cause with its evidence, consequences and remedies. The query parameter ' +
+    'What is wrong now, worst first: each root cause with what changed before it, its evidence, consequences and remedies. The query parameter ' +
     '`about=KIND/NAME` or `about=URL` selects the findings that concern one object or URL. With `starting=true`, they ' +
     'include what is still normal, such as a pod that is starting. With `request=true`, the peer sends one request for ' +
-    'the URL to an ingress proxy. With `logs=true` and a namespace, it also reads the logs of workloads without a symptom.',
+    'the URL to an ingress proxy. With `logs=true`, it also reads the logs of workloads without a symptom.',
   namespaced: true,
   verbs: ['list'],
   columns: [
@@ -183,7 +190,7 @@ const findings = (
         includesNormal: query.get('starting') === 'true',
         sendsRequest: query.get('request') === 'true',
         searchesLogs: query.get('logs') === 'true',
-        ...logAccess(may),
+        ...readerOf(may),
       }),
       hasChecks ? examined().then((diagnosis) => diagnosis.findings) : [],
     ]);

@@ -3,7 +3,12 @@
 import { createHash } from 'node:crypto';
 import type { Store } from '../../../consensus/index.ts';
 import type { ExtraColumn, ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
-import { historyRecords, RECORDED_KINDS } from '../../objects/history/change-history.ts';
+import {
+  historyRecords,
+  readableChanges,
+  ZONE_HISTORY,
+  type MayList,
+} from '../../objects/history/change-history.ts';
 import type { ChangeObject, RecordedChange } from '../../objects/history/change.ts';
 import { fieldText } from '../../objects/history/field-changes.ts';
 import type { ObjectView } from '../../objects/objects.ts';
@@ -19,24 +24,19 @@ const column = (name: string, cell: (change: RecordedChange) => string): ExtraCo
 const nameOf = (change: RecordedChange): string =>
   `${Date.parse(change.time)}-${createHash('sha256').update(JSON.stringify(change)).digest('hex').slice(0, 6)}`;
 
+export const listAccess =
+  (may: ExtraRequest['may']): MayList =>
+  ({ group, plural }, namespace) =>
+    may({ verb: 'list', group, resource: plural, subresource: '', namespace, name: '' });
+
 export function changeResource(store: Pick<Store, 'view'>, view: ObjectView): ExtraResource {
-  const changesIn = (namespace: string, { may }: ExtraRequest): readonly RecordedChange[] => {
-    const history = historyRecords.at(namespace).read(store.view);
-    const uid = view.get('Namespace', '', namespace)?.metadata.uid;
-    if (history === undefined || history.namespaceUid !== uid) return [];
-    const readable = [...new Set(history.changes.map(({ kind }) => kind))].filter((kind) => {
-      const [group, resource] = RECORDED_KINDS.get(kind) ?? ['*', '*'];
-      return may({ verb: 'list', group, resource, subresource: '', namespace, name: '' });
-    });
-    return history.changes.filter(({ kind }) => readable.includes(kind));
-  };
   return {
     namespaced: true,
     plural: 'changes',
     singular: 'change',
     kind: 'Change',
     description:
-      'Who created, changed or deleted the workloads, routes, claims and configuration of a namespace, the oldest first. `?newest=N` gives only the last N of each namespace.',
+      'Who created, changed or deleted the objects of a namespace, the oldest first. The list of all namespaces also has machines and other objects without one. `?newest=N` gives only the last N of each namespace.',
     verbs: ['list'],
     columns: [
       column('Time', ({ time }) => time.replace(/\.\d+Z$/, 'Z')),
@@ -55,10 +55,12 @@ export function changeResource(store: Pick<Store, 'view'>, view: ObjectView): Ex
         return refuse('invalid', `newest must be a whole number, not ${JSON.stringify(newest)}`);
       const namespaces =
         request.namespace === ''
-          ? [...historyRecords.list(store.view).keys()]
+          ? [...historyRecords.list(store.view).keys()].map((name) =>
+              name === ZONE_HISTORY ? '' : name,
+            )
           : [request.namespace];
       const items = namespaces.flatMap((namespace) =>
-        changesIn(namespace, request)
+        readableChanges(store.view, view, namespace, listAccess(request.may))
           .slice(0, newest === undefined ? undefined : Number(newest))
           .toReversed()
           .map((status) => ({

@@ -137,7 +137,7 @@ function* documents(
 ): Generator<string> {
   const gone = new Map<string, boolean>();
   const isGone = ({ podUid }: NodeLine): boolean => {
-    if (what === 'events') return false;
+    if (what !== 'logs') return false;
     const known = gone.get(podUid) ?? view.getByUid('Pod', podUid) === undefined;
     gone.set(podUid, known);
     return known;

@@ -15,6 +15,7 @@ import {
   referencesOf,
   serviceAt,
   type HostReference,
+  type Variable,
 } from './symptoms/dependencies.ts';
 import {
   editRemedy,
@@ -24,7 +25,7 @@ import {
   templateRemedy,
 } from './symptoms/remedies.ts';
 import { subjectOf, subjectText, type Observations, type Problem } from './symptoms/symptom.ts';
-import { readyPodsOf } from './symptoms/traffic-symptoms.ts';
+import { readyPodsOf } from './symptoms/traffic-explanations.ts';
 
 const NAMES_LIMIT = 8;
 
@@ -46,14 +47,34 @@ export interface Suspect {
 export type Cause = Required<Pick<Problem, 'why' | 'remedies'>>;
 
 /** Where the user changes the reference. */
-function correction({ owner }: Suspect, { variable }: HostReference, text: string): Remedy {
+function correction(
+  { owner }: Suspect,
+  { variable }: { readonly variable?: Variable | undefined },
+  text: string,
+): Remedy {
   return variable === undefined
     ? { text: `${text}, in the configuration of ${subjectText(owner)}` }
     : editRemedy(`${text}, in the variable ${variable.name}`, variable.source ?? owner);
 }
 
-const subjectPhrase = ({ host, port, variable }: HostReference): string =>
-  `${variable === undefined ? 'its log' : `its variable ${variable.name}`} names ${host}${port === undefined ? '' : `:${port}`}`;
+const portCorrection = (
+  suspect: Suspect,
+  reference: HostReference,
+  port: number | undefined,
+): Remedy =>
+  correction(
+    suspect,
+    { variable: reference.portVariable ?? reference.variable },
+    `Use the port ${port}`,
+  );
+
+function subjectPhrase({ host, port, variable, portVariable }: HostReference): string {
+  const address = `${host}${port === undefined ? '' : `:${port}`}`;
+  if (variable === undefined) return `its log names ${address}`;
+  return portVariable === undefined || port === undefined
+    ? `its variable ${variable.name} names ${address}`
+    : `its variables ${variable.name} and ${portVariable.name} name ${address}`;
+}
 
 function missingService(suspect: Suspect, reference: HostReference, view: ObjectView): Cause {
   const services = view
@@ -96,12 +117,12 @@ function serviceCause(
   if (isHeadless && mapped !== port && reference.port !== undefined)
     return {
       why: `${subjectPhrase(reference)}, but Service ${metadata.name} is headless, so that port is not translated to its targetPort ${mapped}`,
-      remedies: [correction(suspect, reference, `Use the port ${mapped}`)],
+      remedies: [portCorrection(suspect, reference, mapped)],
     };
   if (!isHeadless && !ports.some((one) => one.port === port))
     return {
       why: `${subjectPhrase(reference)}, but Service ${metadata.name} has only the port ${ports.map((one) => one.port).join(', ')}`,
-      remedies: [correction(suspect, reference, `Use the port ${ports[0]?.port}`)],
+      remedies: [portCorrection(suspect, reference, ports[0]?.port)],
     };
   const policies = seen.refusingPolicies(suspect.pod, target, mapped);
   if (policies.length === 0) return undefined;

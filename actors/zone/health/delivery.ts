@@ -103,7 +103,14 @@ export async function deliver(
     .namespace;
   const mayReadLogs = (of: string): boolean => !name.includes('/') || name.startsWith(`${of}/`);
   const findings =
-    namespace === undefined ? [] : await diagnoseObjects(diagnoser, { namespace, mayReadLogs });
+    namespace === undefined
+      ? []
+      : await diagnoseObjects(diagnoser, {
+          namespace,
+          mayReadLogs,
+          mayList: (_resource, of) => mayReadLogs(of),
+          hidesValues: true,
+        });
   const notice = pending && notificationOf(pending, source(), findings, clock.wallMs());
   const sent = receiver.ok ? await notify(receiver.value, notice, signal) : receiver;
   await recordReachability(notifier, name, sent, clock);

@@ -1,16 +1,18 @@
 // The diagnoser: answers what is wrong with the cluster, a namespace, an object or a URL. It gathers observations for
 // the pure rules in symptoms/ and root-causes.ts, and then looks up the evidence for what they found.
 
-import { wait, type Clock } from '../../../runtime/index.ts';
+import { mapConcurrently, wait, withTimeout } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import type { Evidence, Finding, Subject } from '../../objects/health/finding.ts';
+import type { Finding, Subject } from '../../objects/health/finding.ts';
+import type { ProxyResponse, RequestProxy } from '../../objects/ingress/proxy-response.ts';
 import type { RouteWatch, ZoneRoutes } from '../../objects/ingress/route-watch.ts';
 import { idOf } from './alert.ts';
+import type { Reader } from './comparison/comparison.ts';
+import { neighbourhoodOf, UNRELATED } from './comparison/neighbourhood.ts';
+import { reroutedServices } from './comparison/route-changes.ts';
+import { explain, findingOf, needsLookup, type EvidenceSources } from './explanation.ts';
 import { sortFindings } from './finding-formats.ts';
-import { withLogCause } from './log-causes.ts';
-import { lastLines, type LogReaders } from './log-evidence.ts';
-import { loggedErrors, logsToExamine } from './logged-errors.ts';
-import type { ProxyResponse, RequestProxy } from '../../objects/ingress/proxy-response.ts';
+import { logSymptom, workloadsToExamine } from './log-symptoms.ts';
 import type { PortChecks } from './port-checks.ts';
 import { createCauseFinder, rootCauses, type RootCause } from './root-causes.ts';
 import { ownerOfPod } from './symptoms/owners.ts';
@@ -20,9 +22,12 @@ import type { TrafficReadings } from './traffic-readings.ts';
 import { proxyTargetOf, urlSymptoms } from './url-symptoms.ts';
 
 const FINDINGS_LIMIT = 200;
-const CONSEQUENCES_LIMIT = 50;
-/** Logs and the scheduler's verdicts are looked up for this many findings, the worst first. */
-const LOOKUPS_LIMIT = 20;
+/** So many findings are explained, the worst first: of those that need a lookup, and of those that need only the history. */
+const EXPLAINED_LIMITS = { withLookup: 20, withoutLookup: 50 } as const;
+/** The logs of this many workloads without a symptom are read, so many at a time. What is late serves the next request. */
+const SCANNED_LOGS_LIMIT = 100;
+const CONCURRENT_SCANS = 4;
+const SCAN_TIMEOUT_MS = 4_000;
 /** After so many subjects, the event loop gets a turn. */
 const SUBJECTS_PER_TURN = 200;
 const PORTS_TIMEOUT_MS = 2_000;
@@ -37,15 +42,12 @@ export interface ObservationDependencies extends Pick<
   readonly traffic: TrafficReadings;
 }
 
-export interface DiagnoserDependencies extends ObservationDependencies, LogReaders {
-  readonly clock: Clock;
-  /** For each of a few nodes, why it refuses a pending pod. */
-  readonly verdictsOn: (pod: Stored<'Pod'>) => readonly string[];
+export interface DiagnoserDependencies extends ObservationDependencies, EvidenceSources {
   /** Absent where no proxy can be reached. */
   readonly requestProxy?: RequestProxy | undefined;
 }
 
-export interface DiagnosisQuery {
+export interface DiagnosisQuery extends Reader {
   /** Empty for the whole zone. */
   readonly namespace: string;
   /** Only the findings that this object or URL causes or suffers from. */
@@ -56,7 +58,6 @@ export interface DiagnosisQuery {
   readonly sendsRequest?: boolean;
   /** Also reads the logs of workloads that have no symptom. */
   readonly searchesLogs?: boolean;
-  readonly mayReadLogs: (namespace: string) => boolean;
 }
 
 export function observe(
@@ -73,11 +74,18 @@ export function observe(
   };
 }
 
+interface Causes {
+  /** Of the whole namespace. */
+  readonly all: readonly RootCause[];
+  /** Those that the object or URL in the query shows. */
+  readonly asked: readonly RootCause[];
+}
+
 async function findCauses(
   sources: DiagnoserDependencies,
   { namespace, about, includesNormal = false }: DiagnosisQuery,
   response: ProxyResponse | undefined,
-): Promise<readonly RootCause[]> {
+): Promise<Causes> {
   const { view, clock } = sources;
   const seen = observe(sources, clock.wallMs());
   const finder = createCauseFinder(seen, {
@@ -103,7 +111,7 @@ async function findCauses(
     }
   }
   const all = rootCauses(chains);
-  if (about === undefined) return all;
+  if (about === undefined) return { all, asked: all };
   const own =
     about instanceof URL
       ? urlSymptoms(about, namespace, seen, finder, response)
@@ -114,47 +122,9 @@ async function findCauses(
       ? faults
       : createCauseFinder(seen, { namespace, includesNormal }).chainsOf(own);
   // The whole namespace was examined to know what else each cause affects.
-  return rootCauses(asked).map(
-    (root) => all.find(({ symptom }) => idOf(symptom) === idOf(root.symptom)) ?? root,
-  );
-}
-
-function findingOf({ symptom, consequences, impact }: RootCause): Symptom {
-  return {
-    ...symptom,
-    impact,
-    affects: consequences.slice(0, CONSEQUENCES_LIMIT).map((effect) => ({
-      kind: effect.kind,
-      namespace: effect.namespace,
-      name: effect.name,
-      text:
-        effect.why === undefined || effect.kind === 'Service'
-          ? effect.title
-          : `${effect.title}: ${effect.why}`,
-    })),
-  };
-}
-
-async function withEvidence(
-  finding: Symptom,
-  sources: DiagnoserDependencies,
-  query: DiagnosisQuery,
-): Promise<Finding> {
-  const { log, pendingPod, namespace } = finding;
-  const readsLog = log !== undefined && query.mayReadLogs(namespace);
-  const logged = readsLog ? await lastLines(log, sources, sources.clock) : undefined;
-  const found: readonly Evidence[] = [
-    { label: 'Last log lines', lines: logged ?? [] },
-    {
-      label: 'Log',
-      lines: readsLog && logged === undefined ? ['Its machine did not send the log in time.'] : [],
-    },
-    { label: 'Machines', lines: pendingPod ? sources.verdictsOn(pendingPod) : [] },
-  ];
-  return {
-    ...(logged ? withLogCause(finding, logged, observe(sources, sources.clock.wallMs())) : finding),
-    evidence: [...(finding.evidence ?? []), ...found.filter(({ lines }) => lines.length > 0)],
-  };
+  const known = (root: RootCause): RootCause =>
+    all.find(({ symptom }) => idOf(symptom) === idOf(root.symptom)) ?? root;
+  return { all, asked: rootCauses(asked).map(known) };
 }
 
 async function requestUrl(
@@ -171,7 +141,7 @@ function podsAskedAbout(
   { namespace, about }: DiagnosisQuery,
   seen: Observations,
 ): readonly Stored<'Pod'>[] {
-  if (about === undefined) return seen.view.list('Pod', namespace);
+  if (about === undefined) return seen.view.list('Pod', namespace || undefined);
   if (about instanceof URL) return [];
   return seen.view
     .list('Pod', namespace)
@@ -182,29 +152,61 @@ function podsAskedAbout(
     );
 }
 
-/** What only the logs show, for the workloads that no finding names. A note is left out unless its workload was named. */
-async function logFindings(
+const concerns = (root: RootCause, subject: Subject): boolean =>
+  [root.symptom, ...(findingOf(root).affects ?? [])].some((one) => idOf(one) === idOf(subject));
+
+/** What only the logs show, for the workloads that no cause names. A note is left out unless its workload was named. */
+async function logSymptoms(
   sources: DiagnoserDependencies,
   query: DiagnosisQuery,
-  known: readonly Finding[],
-): Promise<readonly Finding[]> {
-  if (query.searchesLogs !== true || query.namespace === '' || !query.mayReadLogs(query.namespace))
-    return [];
-  if (query.about !== undefined && known.length > 0) return [];
+  known: readonly RootCause[],
+): Promise<readonly Symptom[]> {
+  if (query.searchesLogs !== true) return [];
   const seen = observe(sources, sources.clock.wallMs());
   const named = new Set(
-    known.flatMap((finding) => [finding, ...(finding.affects ?? [])]).map(idOf),
+    known
+      .filter(({ impact }) => impact === 'outage' || impact === 'degraded')
+      .map(findingOf)
+      .flatMap((finding) => [finding, ...(finding.affects ?? [])].map(idOf)),
   );
-  const logs = logsToExamine(podsAskedAbout(query, seen), seen.view, seen.nowMs)
-    .filter(({ owner }) => !named.has(idOf(owner)))
-    .slice(0, LOOKUPS_LIMIT);
-  const found = await Promise.all(
-    logs.map(
-      async (one) =>
-        loggedErrors(one, (await lastLines(one.log, sources, sources.clock)) ?? [], seen) ?? [],
-    ),
+  const examined = workloadsToExamine(podsAskedAbout(query, seen), seen.view)
+    .filter(({ owner }) => !named.has(idOf(owner)) && query.mayReadLogs(owner.namespace))
+    .slice(0, SCANNED_LOGS_LIMIT);
+  const found: Symptom[] = [];
+  const scan = mapConcurrently(examined, CONCURRENT_SCANS, async (one) => {
+    const sample = await sources.comparisons.newestLogs(one.owner);
+    const symptom = sample && logSymptom(one, sample, seen);
+    if (symptom !== undefined) found.push(symptom);
+  });
+  await withTimeout(sources.clock, SCAN_TIMEOUT_MS, scan);
+  return found
+    .filter(({ impact }) => impact !== 'note' || query.about !== undefined)
+    .sort(
+      (a, b) =>
+        (a.onset?.earliestMs ?? 0) - (b.onset?.earliestMs ?? 0) || idOf(a).localeCompare(idOf(b)),
+    );
+}
+
+/** A log changes with the fault of a workload that it uses, or that uses it. That is one finding, and not two. */
+function withLogSymptom(
+  roots: readonly RootCause[],
+  symptom: Symptom,
+  seen: Observations,
+): readonly RootCause[] {
+  const uses = (user: Symptom, used: Subject): boolean =>
+    neighbourhoodOf([user], seen, () => false).distanceOf(used) < UNRELATED;
+  const related = roots.find(
+    (root) =>
+      (symptom.rule === 'logs-changed' || symptom.impact === 'degraded') &&
+      (root.impact === 'outage' || root.impact === 'degraded') &&
+      root.symptom.namespace === symptom.namespace &&
+      (uses(symptom, root.symptom) || uses(root.symptom, symptom)),
   );
-  return found.flat().filter(({ impact }) => impact !== 'note' || query.about !== undefined);
+  if (related === undefined)
+    return [...roots, { symptom, consequences: [], impact: symptom.impact }];
+  return roots.map((root) =>
+    root === related ? { ...root, consequences: [...root.consequences, symptom] } : root,
+  );
 }
 
 /** The findings, ordered by what users lose. */
@@ -212,29 +214,42 @@ export async function diagnoseObjects(
   sources: DiagnoserDependencies,
   query: DiagnosisQuery,
 ): Promise<readonly Finding[]> {
+  const { clock, ports, traffic } = sources;
+  const { about, namespace } = query;
+  const rerouted = reroutedServices(observe(sources, clock.wallMs()), namespace);
   const [response] = await Promise.all([
     requestUrl(sources, query),
-    Promise.race([sources.traffic.refresh(), wait(sources.clock, TRAFFIC_TIMEOUT_MS)]),
+    withTimeout(clock, TRAFFIC_TIMEOUT_MS, traffic.refresh(rerouted)),
   ]);
   let causes = await findCauses(sources, query, response);
   // A pass asks about ports. After a closed port, the next pass asks which other port is open.
   for (let pass = 0; pass < 2; pass++) {
-    if (
-      (await Promise.race([sources.ports.settled(), wait(sources.clock, PORTS_TIMEOUT_MS)])) !==
-      true
-    )
-      break;
+    if ((await withTimeout(clock, PORTS_TIMEOUT_MS, ports.settled())) !== true) break;
     causes = await findCauses(sources, query, response);
   }
-  const findings = sortFindings(causes.map(findingOf)).slice(0, FINDINGS_LIMIT);
-  let lookups = 0;
-  const explained = Promise.all(
-    findings.map(async (finding) =>
-      (finding.log ?? finding.pendingPod) && lookups++ < LOOKUPS_LIMIT
-        ? withEvidence(finding, sources, query)
-        : finding,
-    ),
+  const { all, asked } = causes;
+  const logged = await logSymptoms(sources, query, [...all, ...asked]);
+  const seen = observe(sources, clock.wallMs());
+  const roots = logged
+    .reduce((known, symptom) => withLogSymptom(known, symptom, seen), [
+      ...new Set([...all, ...asked]),
+    ] as readonly RootCause[])
+    .filter(
+      (root) =>
+        about === undefined ||
+        logged.includes(root.symptom) ||
+        asked.some(({ symptom }) => symptom === root.symptom) ||
+        (!(about instanceof URL) && concerns(root, about)),
+    );
+  const findings = sortFindings(roots.map((root) => ({ ...findingOf(root), root })));
+  const remaining: Record<keyof typeof EXPLAINED_LIMITS, number> = { ...EXPLAINED_LIMITS };
+  return Promise.all(
+    findings
+      .slice(0, FINDINGS_LIMIT)
+      .map(async ({ root }) =>
+        remaining[needsLookup(root) ? 'withLookup' : 'withoutLookup']-- > 0
+          ? explain(root, sources, query, seen)
+          : findingOf(root),
+      ),
   );
-  const logged = await logFindings(sources, query, findings);
-  return [...(await explained), ...logged];
 }

@@ -1,20 +1,22 @@
 // The three released formats of a finding: the API's status, the line of `skein doctor`, and the stored alert. Pure.
 
 import { timestamp } from '../../kinds/meta/meta.ts';
-import { compareFindings } from '../../objects/health/finding.ts';
+import { compareFindings, explanationOf } from '../../objects/health/finding.ts';
 import type { CheckResult, Finding, FindingStatus, Subject } from '../../objects/health/finding.ts';
 import { idOf, type AlertProblem } from './alert.ts';
 import { remedyText } from './symptoms/remedies.ts';
+import { REQUEST_COUNTS } from './symptoms/request-counts.ts';
 
 export function findingStatusOf(finding: Finding): FindingStatus {
   const { kind, namespace, name, rule, impact, title, why = '', sinceMs } = finding;
-  const { evidence = [], affects = [], remedies } = finding;
+  const { observations = [], evidence = [], affects = [], remedies } = finding;
   return {
     subject: { kind, namespace, name },
     rule,
     impact,
     title,
     ...(why !== '' && { cause: why }),
+    ...(observations.length > 0 && { observations }),
     evidence,
     affects,
     remedies,
@@ -30,13 +32,14 @@ export const sortFindings = <F extends Finding>(findings: readonly F[]): readonl
     .map(({ finding }) => finding);
 
 export function checkResultOf(finding: Finding): CheckResult {
-  const { kind, namespace, name, rule, impact, title, why = '', machines = [] } = finding;
+  const { kind, namespace, name, rule, impact, title, machines = [] } = finding;
+  const why = explanationOf(finding.why, finding.observations);
   const [remedy] = finding.remedies;
-  const quoted = finding.evidence?.[0]?.lines.at(-1);
+  const quoted = finding.evidence?.find(({ label }) => label !== REQUEST_COUNTS)?.lines.at(-1);
   const effects = (finding.affects ?? []).slice(0, 3).map(({ text }) => text);
   const parts = [
     title,
-    why === '' ? '' : `: ${why.replace(/\.$/, '')}`,
+    why === '' ? '' : `: ${why}`,
     quoted === undefined ? '' : ` (${quoted})`,
     effects.length === 0 ? '' : `; as a result: ${effects.join('; ')}`,
   ];
@@ -67,3 +70,11 @@ export function alertProblemOf(finding: Finding, causes: readonly Subject[] = []
     ...(causes.length > 0 && { because: [...new Set(causes.map(idOf))] }),
   };
 }
+
+/** The finding that has the alert's subject as its own, or else among its consequences. */
+export const findingOfAlert = <F extends Finding>(
+  id: string,
+  findings: readonly F[],
+): F | undefined =>
+  findings.find((one) => idOf(one) === id) ??
+  findings.find(({ affects = [] }) => affects.some((one) => idOf(one) === id));

@@ -1,4 +1,4 @@
-// Error messages of common programs and runtimes, each with what it means in a cluster. Pure.
+// Error messages of common programs and runtimes, whose meaning in a cluster their own words do not tell. Pure.
 
 import type { Cause, Suspect } from './connection-causes.ts';
 import { editRemedy } from './symptoms/remedies.ts';
@@ -49,41 +49,16 @@ const KNOWN_ERRORS: readonly KnownError[] = [
     'edit',
   ],
   [
-    /no space left on device|ENOSPC(?!.*watchers)|disk quota exceeded/i,
-    'a volume or disk that it writes to is full',
-    'Delete data or enlarge the claim. `skein volumes` shows the use of each',
-  ],
-  [
     /java\.lang\.OutOfMemoryError|JavaScript heap out of memory|allowed memory size of \d+ bytes exhausted/i,
     'its runtime has reached its own heap limit',
     'Raise that limit, such as -Xmx or --max-old-space-size, and the memory limit with it',
     'edit',
   ],
   [
-    /too many clients|too many connections|remaining connection slots/i,
-    'its database has no free connection',
-    'Make the connection pool of each replica smaller, or raise the limit of the database',
-  ],
-  [
-    /(?:database "([\w-]+)" does not exist|Unknown database '([\w-]+)')/,
-    'the server has no database $1$2: database images create it only when they initialise their volume',
-    'Create the database, or correct its name',
-  ],
-  [
-    /relation "[\w.]+" does not exist|no such table|Table '[\w.]+' doesn't exist|pending migrations?/i,
-    'its database lacks a table',
-    "Run the program's migrations, and check that it uses the right database",
-  ],
-  [
     /unknown authority|self[- ]signed certificate|unable to get local issuer|PKIX path building failed/i,
     'it does not trust the certificate of a server that it calls',
     "Mount the issuer's certificate, or install ca-certificates in the image",
     'edit',
-  ],
-  [
-    /certificate has expired/i,
-    'a server that it calls has an expired certificate',
-    "Renew that certificate, and check the machine's clock",
   ],
   [
     /wrong version number|HTTP response to HTTPS client|does not look like a TLS handshake|server does not support SSL|SSL is not enabled on the server/i,
@@ -100,12 +75,6 @@ const KNOWN_ERRORS: readonly KnownError[] = [
     /exec format error/,
     'its program is built for another architecture, or is a script without a #! line',
     "Use an image for the machine's architecture, or add the #! line",
-    'edit',
-  ],
-  [
-    /(?:Cannot find module|No module named) '([\w@./-]+)'/,
-    'the module $1 is not in the image, or a volume is mounted over it',
-    'Install it in the image, or correct the command or the mount',
     'edit',
   ],
 ];

@@ -164,9 +164,10 @@ export function withLogCause(
   if (cause !== undefined)
     return {
       ...finding,
-      why: `${finding.why}: ${cause.why}`,
+      isUnexplained: false,
+      why: finding.why === undefined ? cause.why : `${finding.why}: ${cause.why}`,
       remedies: [...cause.remedies, ...others],
     };
   const isUnexplained = finding.remedies[0]?.command?.startsWith('skein logs') === true;
-  return isUnexplained ? { ...finding, why: `${finding.why}; the cause is unknown` } : finding;
+  return isUnexplained ? { ...finding, isUnexplained } : finding;
 }

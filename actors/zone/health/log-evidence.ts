@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream';
 import { wait, type Clock } from '../../../runtime/index.ts';
 import type { PodStreams } from '../../objects/containers/pod-streams.ts';
 import type { ContainerLog, LogSource } from './symptoms/symptom.ts';
+import type { SearchLogs } from './comparison/comparison-readings.ts';
 
 const LINES = 5;
 const LINE_LENGTH_LIMIT = 300;
@@ -12,12 +13,8 @@ const LOG_TIMEOUT_MS = 3_000;
 
 export interface LogReaders {
   readonly readLog: PodStreams['logs'];
-  /** The last lines of a Job's pods, which may be gone. */
-  readonly searchJobLog: (
-    namespace: string,
-    job: string,
-    lines: number,
-  ) => Promise<readonly string[]>;
+  /** Also finds the lines of pods that are gone. */
+  readonly searchLogs: SearchLogs;
 }
 
 /** Undefined if the log cannot be read in time. */
@@ -29,13 +26,27 @@ export async function lastLines(
   const late = wait(clock, LOG_TIMEOUT_MS);
   const reading =
     'job' in source
-      ? readers.searchJobLog(source.namespace, source.job, LINES)
+      ? jobLines(source.namespace, source.job, readers)
       : latestLines(source, readers, late);
   const lines = (await Promise.race([reading.catch(() => undefined), late])) ?? undefined;
   return lines
     ?.filter((line, at) => line.trim() !== '' && line !== lines[at - 1])
     .slice(-LINES)
     .map((line) => line.slice(0, LINE_LENGTH_LIMIT));
+}
+
+async function jobLines(
+  namespace: string,
+  name: string,
+  { searchLogs }: LogReaders,
+): Promise<readonly string[]> {
+  const lines = await searchLogs({
+    what: 'logs',
+    namespace,
+    owner: { kind: 'Job', name },
+    limit: LINES,
+  });
+  return lines.map(({ text }) => text);
 }
 
 /** A container may have restarted since its status was written, so the other run is read if this one has no output. */
@@ -45,20 +56,16 @@ async function latestLines(
   late: Promise<void>,
 ): Promise<readonly string[]> {
   const lines = await containerLines(source, readers, late);
-  if (source.sinceMs !== undefined || lines.some((line) => line.trim() !== '')) return lines;
+  if (lines.some((line) => line.trim() !== '')) return lines;
   return containerLines({ ...source, previous: !source.previous }, readers, late);
 }
 
 async function containerLines(
-  { node, uid, container, previous, sinceMs }: ContainerLog,
+  { node, uid, container, previous }: ContainerLog,
   { readLog }: LogReaders,
   late: Promise<void>,
 ): Promise<readonly string[]> {
-  const limits = {
-    tailLines: LINES,
-    limitBytes: LOG_LIMIT_BYTES,
-    ...(sinceMs !== undefined && { sinceMs }),
-  };
+  const limits = { tailLines: LINES, limitBytes: LOG_LIMIT_BYTES };
   const opened = await readLog(
     { node, uid },
     { container, follow: false, previous, timestamps: false, ...limits },

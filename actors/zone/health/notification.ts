@@ -7,6 +7,7 @@ import type { Finding, Subject } from '../../objects/health/finding.ts';
 import { idOf, USER_RULE, type Alert } from './alert.ts';
 import type { PendingNotification, Topic } from './pending-notifications.ts';
 import { remedyText } from './symptoms/remedies.ts';
+import { findingOfAlert } from './finding-formats.ts';
 
 export interface NotificationSource {
   readonly cluster: string;
@@ -66,11 +67,9 @@ const labelsText = (labels: Readonly<Record<string, string>>): string =>
 function topicText({ id, alert, followers }: Topic, findings: readonly Finding[] = []): string {
   if (alert.recoveredAtMs !== undefined)
     return `Recovering since ${timestamp(alert.recoveredAtMs)}, and resolved unless the problem returns.`;
-  const finding =
-    findings.find((one) => idOf(one) === id) ??
-    findings.find(({ affects = [] }) => affects.some((one) => idOf(one) === id));
-  const { evidence = [], affects = [] } = finding ?? {};
-  const cause = finding?.why || alert.why;
+  const finding = findingOfAlert(id, findings);
+  const { observations = [], evidence = [], affects = [] } = finding ?? {};
+  const cause = finding?.why || (observations.length === 0 ? alert.why : undefined);
   const named = new Set([alert, finding ?? alert, ...affects].map(idOf));
   const consequences = [
     ...affects.filter((one) => idOf(one) !== id).map(({ text }) => text),
@@ -82,6 +81,7 @@ function topicText({ id, alert, followers }: Topic, findings: readonly Finding[]
       ? []
       : [`${idOf(finding) === id ? 'Now' : 'Cause'}: ${finding.title}`]),
     ...(cause ? [cause] : []),
+    ...observations,
     ...(alert.sample === undefined ? [] : [`Labels: ${labelsText(alert.sample.labels)}`]),
     ...evidence.flatMap(({ label, lines: quoted }) => [
       `${label}:`,

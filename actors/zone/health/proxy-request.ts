@@ -31,6 +31,7 @@ function certificateOf(
 export const requestProxy: RequestProxy = async (url, target) => {
   const { address, port, timeoutMs = RESPONSE_TIMEOUT_MS } = target;
   const signal = AbortSignal.timeout(Math.ceil(timeoutMs));
+  const startMs = performance.now();
   try {
     // Only the path and the host come from the user's URL. The connection always goes to the target.
     const response = await sendHttpRequest(new URL(`${url.protocol}//proxy`), {
@@ -48,7 +49,8 @@ export const requestProxy: RequestProxy = async (url, target) => {
     const certificate =
       socket instanceof TLSSocket ? certificateOf(socket, url.hostname) : undefined;
     response.destroy();
-    return { status: statusCode, location: headers.location, certificate };
+    const durationMs = performance.now() - startMs;
+    return { status: statusCode, durationMs, location: headers.location, certificate };
   } catch (error) {
     return signal.aborted
       ? { error: `nothing came within ${timeoutMs / 1_000} s`, isTimeout: true }

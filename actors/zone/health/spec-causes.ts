@@ -6,10 +6,11 @@ import type { Subject } from '../../objects/health/finding.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { closestTo } from '../../values/spelling.ts';
 import type { Cause, Suspect } from './connection-causes.ts';
-import { dataChangedMs, variablesOf } from './symptoms/dependencies.ts';
+import { variablesOf } from './symptoms/dependencies.ts';
 import { ownerOfPod } from './symptoms/owners.ts';
 import { editRemedy, patchRemedy, templateRemedy } from './symptoms/remedies.ts';
 import { createdMs, subjectText } from './symptoms/symptom.ts';
+import { dataChangedMs } from '../../kinds/meta/data-changes.ts';
 
 type Rule = (suspect: Suspect, text: string, view: ObjectView) => Cause | undefined;
 

@@ -10,13 +10,13 @@ import {
   programExplanation,
   routeExplanation,
   type Explanation,
-} from './symptoms/traffic-symptoms.ts';
+} from './symptoms/traffic-explanations.ts';
 
 export function responseText(response: ProxyResponse): string {
   if ('error' in response) return `no response: ${response.error}`;
-  const { status, location, certificate } = response;
+  const { status, durationMs = 0, location, certificate } = response;
   const parts = [
-    `status ${status}`,
+    `status ${status}${durationMs >= 1_000 ? ` after ${(durationMs / 1_000).toFixed(1)} s` : ''}`,
     location && `to ${shortened(location)}`,
     certificate && `certificate: ${certificate.problem}`,
   ];

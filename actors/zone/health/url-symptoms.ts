@@ -19,8 +19,9 @@ import type { ProxyResponse, ProxyTarget } from '../../objects/ingress/proxy-res
 import { closestTo } from '../../values/spelling.ts';
 import { NEVER, subjectOf, subjectText } from './symptoms/symptom.ts';
 import type { Observations, Symptom } from './symptoms/symptom.ts';
-import { readyPodsOf } from './symptoms/traffic-symptoms.ts';
+import { readyPodsOf, workloadsOf } from './symptoms/traffic-explanations.ts';
 import { responseProblem, responseText } from './url-response.ts';
+import { formerNamespaceOf } from './comparison/route-changes.ts';
 
 const portOf = ({ port, protocol }: URL): number =>
   Number(port) || (protocol === 'https:' ? 443 : 80);
@@ -165,15 +166,15 @@ export function urlSymptoms(
       .some(([first]) => ['outage', 'degraded'].includes(first!.impact));
     const failure =
       response && !isExplained ? responseProblem(url, route, response, view) : undefined;
-    const causes = services.flatMap(({ namespace: within, name }) => {
+    const pods = services.flatMap(({ namespace: within, name }) => {
       const service = view.get('Service', within, name);
-      return (service ? readyPodsOf(service, view) : [])
-        .slice(0, 1)
-        .flatMap((pod) => dependenciesOf(pod, view));
+      return (service ? readyPodsOf(service, view) : []).slice(0, 1);
     });
+    const causes = pods.flatMap((pod) => dependenciesOf(pod, view));
+    const workloads = workloadsOf(pods, view);
     return [
       ...known,
-      failure ? { ...routed, ...failure, namespace: owner.namespace, causes } : routed,
+      failure ? { ...routed, ...failure, namespace: owner.namespace, causes, workloads } : routed,
     ];
   }
   const services = view.list('Service', namespace || undefined);
@@ -216,6 +217,7 @@ export function urlSymptoms(
   return [
     {
       ...base,
+      namespace: namespace || formerNamespaceOf(url.hostname, seen),
       rule: 'no-route',
       impact: 'outage',
       title: `No Ingress, route or Service${namespace && ` in namespace ${namespace}`} answers ${url.href}`,

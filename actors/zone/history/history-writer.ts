@@ -3,13 +3,13 @@
 import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
 import { mapConcurrently, spawnLoop, type Clock, type Spawn } from '../../../runtime/index.ts';
 import {
-  changeOf,
   CHANGES_LIMIT,
   extendHistory,
   historyRecords,
-  type UserWrite,
+  ZONE_HISTORY,
 } from '../../objects/history/change-history.ts';
 import type { ObjectView } from '../../objects/objects.ts';
+import { changeOf, type UserWrite } from '../../objects/history/recorded-writes.ts';
 
 /** The writes of one `apply` become one write of the history. */
 const BATCH_MS = 1_000;
@@ -41,12 +41,12 @@ export function startHistoryWriter(
   /** Resolves with whether the history has the writes now. */
   const append = async (name: string, writes: Pending['writes']): Promise<boolean> => {
     const record = historyRecords.at(name);
-    const { uid: namespaceUid = '', deletionTimestamp } =
-      view.get('Namespace', '', name)?.metadata ?? {};
+    const { uid = '', deletionTimestamp } = view.get('Namespace', '', name)?.metadata ?? {};
+    const namespaceUid = name === ZONE_HISTORY ? name : uid;
     const stored = record.read(store.view);
     const changes = extendHistory(
       stored?.namespaceUid === namespaceUid ? stored.changes : [],
-      writes.flatMap(([write, timeMs]) => changeOf(write, timeMs) ?? []),
+      writes.flatMap(([write, timeMs]) => changeOf(write, timeMs, view) ?? []),
     );
     const isKept = namespaceUid !== '' && deletionTimestamp === undefined && changes.length > 0;
     const transaction = record.swap(store.view, isKept ? { namespaceUid, changes } : undefined);
@@ -74,9 +74,11 @@ export function startHistoryWriter(
   return (write) => {
     if (pendingCount >= PENDING_LIMIT || !hasLevelFeature(store.view, 'change-history')) return;
     const { namespace = '', name = '' } = write.after.metadata ?? {};
-    // The deletion of a namespace only starts a flush, which removes its history.
-    const key = write.kind === 'Namespace' ? name : namespace;
     if (pending.size === 0) loop.debounce(BATCH_MS);
+    // The deletion of a namespace also starts a flush of its own history, which removes that.
+    if (write.kind === 'Namespace' && write.isDeletion && !pending.has(name))
+      pending.set(name, { writes: [], attempts: 0 });
+    const key = namespace || ZONE_HISTORY;
     const batch = pending.get(key) ?? { writes: [], attempts: 0 };
     pending.set(key, batch);
     batch.writes.push([write, clock.wallMs()]);

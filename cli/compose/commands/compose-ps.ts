@@ -2,7 +2,7 @@
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { formatValue } from '../../output/object-output.ts';
-import { formatTable } from '../../output/table.ts';
+import { formatTable, visible } from '../../output/table.ts';
 import type { Command } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
@@ -10,11 +10,46 @@ import { serviceNameOf } from '../deploy/plan.ts';
 import { inDeployedProject, selectionFlags, type InProject } from '../service-flags.ts';
 import { oneOffPodsOf, podsOf, podState } from '../service-pods.ts';
 import { objectName } from '../translate/names.ts';
+import { explanationOf, type FindingObject } from '../../../actors/index.ts';
+import { listFindings } from '../../client/findings.ts';
 
 interface ServicePods {
   readonly key: string;
   readonly pods: readonly Pod[];
+  /** The worst finding about the service. */
+  readonly finding?: FindingObject['status'] | undefined;
 }
+
+/** The verdict of `skein why`. A user who may not list findings still gets the pods. */
+async function withFindings(
+  { objects }: InProject,
+  services: readonly ServicePods[],
+): Promise<readonly ServicePods[]> {
+  const { client, namespace } = objects;
+  const findings = await listFindings(client, namespace, { logs: 'true' }).catch(() => []);
+  const problems = findings.map(({ status }) => status).filter(({ impact }) => impact !== 'note');
+  return services.map((service) => ({
+    ...service,
+    finding: problems.find(({ subject, affects }) =>
+      [subject, ...affects].some(
+        ({ kind, name }) =>
+          /^(Deployment|DaemonSet|Job|CronJob|Service)$/.test(kind) &&
+          name === objectName(service.key),
+      ),
+    ),
+  }));
+}
+
+const causeOf = ({ title, cause, observations }: FindingObject['status']): string =>
+  [title, explanationOf(cause, observations)].filter(Boolean).join(': ');
+
+const findingsText = (services: readonly ServicePods[], namespace: string): string =>
+  [...new Set(services.flatMap(({ finding }) => finding ?? []))]
+    .map(
+      (finding) =>
+        `${finding.impact}: ${visible(causeOf(finding))}. See \`skein why -n ${namespace}\`.\n`,
+    )
+    .join('');
 
 async function servicePods({
   args,
@@ -60,8 +95,8 @@ function healthOf(pod: Pod): string {
   return pod.status?.containerStatuses?.[0]?.started === true ? 'unhealthy' : 'starting';
 }
 
-/** The fields that scripts read from `docker compose ps --format json`, and the machine. */
-function recordOf(project: string, key: string, pod: Pod): object {
+/** The fields that scripts read from `docker compose ps --format json`, the machine, and the service's finding. */
+function recordOf(project: string, { key, finding }: ServicePods, pod: Pod): object {
   const { state, restartCount = 0 } = pod.status?.containerStatuses?.[0] ?? {};
   return {
     ID: pod.metadata!.uid,
@@ -76,21 +111,25 @@ function recordOf(project: string, key: string, pod: Pod): object {
     ExitCode: state?.terminated?.exitCode ?? 0,
     Restarts: restartCount,
     Machine: pod.spec!.nodeName ?? '',
+    Impact: finding?.impact ?? '',
+    Cause: finding === undefined ? '' : causeOf(finding),
   };
 }
 
 function tableOf(services: readonly ServicePods[], nowMs: number): string {
-  const rowOf = (key: string, pod: Pod): readonly string[] => [
+  const rowOf = ({ key, finding }: ServicePods, pod: Pod): readonly string[] => [
     key,
-    podState(pod),
+    finding === undefined ? podState(pod) : `${podState(pod)} (${finding.impact})`,
     String(pod.status?.containerStatuses?.[0]?.restartCount ?? 0),
     agoText(pod.metadata!.creationTimestamp, nowMs),
     pod.spec!.nodeName ?? '',
     pod.metadata!.name!,
     pod.spec!.containers[0]!.image!.replace(/(@sha256:.{12}).*/, '$1'),
   ];
-  const rows = services.flatMap(({ key, pods }) =>
-    pods.length === 0 ? [[key, 'not running']] : pods.map((pod) => rowOf(key, pod)),
+  const rows = services.flatMap((service) =>
+    service.pods.length === 0
+      ? [[service.key, 'not running']]
+      : service.pods.map((pod) => rowOf(service, pod)),
   );
   return formatTable([['SERVICE', 'STATE', 'RESTARTS', 'AGE', 'MACHINE', 'POD', 'IMAGE'], ...rows]);
 }
@@ -133,12 +172,13 @@ export const composePsCommand: Command = {
     if (args.isSet('services') === true) return print(present.map(({ key }) => key));
     if (args.isSet('quiet') === true)
       return print(all.flatMap(({ pods }) => pods.map(({ metadata }) => metadata!.name!)));
-    if (format === 'table')
-      return terminal.out(
-        tableOf(states.length === 0 ? all : present, objects.client.clock.wallMs()),
-      );
-    const records = all.flatMap(({ key, pods }) =>
-      pods.map((pod) => recordOf(objects.project, key, pod)),
+    const judged = await withFindings(invocation, states.length === 0 ? all : present);
+    if (format === 'table') {
+      terminal.out(tableOf(judged, objects.client.clock.wallMs()));
+      return terminal.err(findingsText(judged, objects.namespace));
+    }
+    const records = judged.flatMap((service) =>
+      service.pods.map((pod) => recordOf(objects.project, service, pod)),
     );
     if (args.text('output') === undefined) print(records.map((record) => JSON.stringify(record)));
     else terminal.out(formatValue(records, 'json'));

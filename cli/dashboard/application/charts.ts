@@ -219,3 +219,53 @@ export function requestCharts(
     },
   ];
 }
+
+/** A machine's use of its CPU, memory and network. The series of a federation have the label `zone`. */
+export function machineCharts(node: string, zone: string, step: number): readonly Chart[] {
+  const window = windowOf(step);
+  const ours = `node="${node}",zone=~"${zone}|"`;
+  const busy = `1 - avg(rate(node_cpu_seconds_total{${ours},mode="idle"}${window}))`;
+  const ofPods = (inner: string): string => `sum(${inner})`;
+  const traffic = (direction: string): string =>
+    `sum(rate(node_network_${direction}_bytes_total{${ours},device!="lo"}${window}))`;
+  const cpuOfPods = ofPods(`rate(container_cpu_usage_seconds_total{${ours}}${window})`);
+  return [
+    {
+      title: 'CPU',
+      unit: 'percent',
+      lines: [
+        { label: 'used', colour: 'link', source: busy },
+        {
+          label: 'by pods',
+          colour: 'well',
+          source: `${cpuOfPods} / count(node_cpu_seconds_total{${ours},mode="idle"})`,
+        },
+      ],
+    },
+    {
+      title: 'Memory',
+      unit: 'bytes',
+      lines: [
+        {
+          label: 'used',
+          colour: 'link',
+          source: `sum(node_memory_MemTotal_bytes{${ours}}) - sum(node_memory_MemAvailable_bytes{${ours}})`,
+        },
+        {
+          label: 'by pods',
+          colour: 'well',
+          source: ofPods(`container_memory_working_set_bytes{${ours}}`),
+        },
+        { label: 'installed', colour: 'soft', source: `sum(node_memory_MemTotal_bytes{${ours}})` },
+      ],
+    },
+    {
+      title: 'Network',
+      unit: 'bytes/s',
+      lines: [
+        { label: 'sent', colour: 'link', source: traffic('transmit') },
+        { label: 'received', colour: 'well', source: traffic('receive') },
+      ],
+    },
+  ];
+}

@@ -8,7 +8,7 @@ import type { Workload } from '../workloads.ts';
 import { environmentOf, mountsOf, templateOf, type Source } from './configuration.ts';
 
 /** A strategic merge patch names the container, so it also fits a template that has changed meanwhile. */
-function containerPatch(
+export function containerPatch(
   workload: Workload,
   { name }: Container,
   label: string,
@@ -48,7 +48,7 @@ export const variableRequest = (
     env: [value === undefined ? { name, $patch: 'delete' } : { name, value, valueFrom: null }],
   });
 
-const base64 = (text: string): string =>
+export const base64 = (text: string): string =>
   btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''));
 
 /** A password of one line must not get the line break that Enter adds in a form. */

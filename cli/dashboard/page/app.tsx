@@ -3,7 +3,6 @@
 import type { VNode } from 'preact';
 import { signal } from '@preact/signals';
 import { useEffect, useState } from 'preact/hooks';
-import { userText } from '../changes.ts';
 import { idOf } from '../objects.ts';
 import { parseRoute } from '../route.ts';
 import { findPerson, openCluster, type Cluster } from './cluster.ts';
@@ -11,7 +10,7 @@ import { ActionBar } from './actions.tsx';
 import { AddDevice } from './add-device.tsx';
 import { lazy } from './application/lazy.ts';
 import { Keys } from './keys.tsx';
-import { LogsPage } from './logs.tsx';
+import { ApplicationsPage } from './applications.tsx';
 import { Geese } from './marks.tsx';
 import { Navigation } from './navigation.tsx';
 import { NowPage } from './now.tsx';
@@ -22,6 +21,7 @@ import { Heading, Words } from './parts.tsx';
 import { credential, isLocal, keepToken, token } from './session.ts';
 import { SignIn } from './sign-in.tsx';
 import { WorkloadsPage } from './workloads.tsx';
+import { userText } from '../../../actors/objects/history/change.ts';
 
 const route = signal(parseRoute(location.hash));
 addEventListener('hashchange', () => {
@@ -37,6 +37,7 @@ const ApplicationPage = lazy(
 const WorkloadPage = lazy(
   async () => (await import('./application/workload-page.tsx')).WorkloadPage,
 );
+const LogsPage = onDemand(async () => (await import('./logs.tsx')).LogsPage);
 const MapPage = onDemand(async () => (await import('./map/map-page.tsx')).MapPage);
 const AboutPage = onDemand(async () => (await import('./resources/about.tsx')).AboutPage);
 const ListPage = onDemand(async () => (await import('./resources/lists.tsx')).ListPage);
@@ -46,6 +47,8 @@ function Page({ cluster }: { cluster: Cluster }): VNode {
   switch (shown.page) {
     case 'now':
       return <NowPage cluster={cluster} />;
+    case 'applications':
+      return <ApplicationsPage cluster={cluster} />;
     case 'workloads':
       return <WorkloadsPage cluster={cluster} find={shown.find} />;
     case 'workload':
@@ -55,7 +58,14 @@ function Page({ cluster }: { cluster: Cluster }): VNode {
     case 'map':
       return <MapPage cluster={cluster} />;
     case 'about':
-      return <AboutPage key={idOf(shown.subject)} cluster={cluster} subject={shown.subject} />;
+      return (
+        <AboutPage
+          key={idOf(shown.subject)}
+          cluster={cluster}
+          subject={shown.subject}
+          query={shown.query}
+        />
+      );
     case 'machines':
     case 'services':
     case 'storage':

@@ -1,13 +1,13 @@
-// The table of applications on the first page, each with its health, URLs, traffic and last change.
+// The table of applications, each with its health, URLs, traffic, latency and last change.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import type { VNode } from 'preact';
-import type { ChangeObject } from '../../../actors/objects/history/change.ts';
+import { type ChangeObject, userText } from '../../../actors/objects/history/change.ts';
 import { FORMATS } from '../application/charts.ts';
-import type { Application, Traffic } from '../applications.ts';
+import { type Application, type Traffic, LATENCY_PATH, latencyOf } from '../applications.ts';
 import { applicationsOf, changesIn, objectsOf, TRAFFIC_PATH, trafficOf } from '../applications.ts';
-import { fieldsText, userText } from '../changes.ts';
+import { fieldsText } from '../changes.ts';
 import type { InstantAnswer } from '../disks.ts';
 import { healthRank, plural } from '../health.ts';
 import { plainText } from '../plain-text.ts';
@@ -17,7 +17,7 @@ import { loadBalancerUrls, routedUrls } from '../urls.ts';
 import type { Cluster } from './cluster.ts';
 import { useFollowed, usePolled } from './live.ts';
 import { HealthMark, type Mark } from './marks.tsx';
-import { Ago, Command, Url } from './parts.tsx';
+import { Ago, Command, Url, Heading } from './parts.tsx';
 import { EVERYTHING, Table } from './resources/table.tsx';
 
 /** Metrics are scraped this often. */
@@ -108,6 +108,7 @@ function LastChange({ id, change: { status }, nowMs }: LastChangeProps): VNode {
 export function Applications({ cluster }: { cluster: Cluster }): VNode {
   const exposure = useExposure(cluster.within);
   const answer = usePolled<InstantAnswer>(TRAFFIC_PATH, TRAFFIC_INTERVAL_MS).value.value;
+  const latencies = usePolled<InstantAnswer>(LATENCY_PATH, TRAFFIC_INTERVAL_MS).value.value;
   const routed = [...exposure.ingresses, ...exposure.routes].map(
     ({ metadata }) => metadata?.namespace ?? '',
   );
@@ -122,7 +123,8 @@ export function Applications({ cluster }: { cluster: Cluster }): VNode {
     const urls = urlsOf(application, exposure);
     const traffic = trafficOf(answer, application.namespace, proxiedServices(urls));
     const [change] = changesIn(application, cluster.recorded.value);
-    return { ...application, urls, traffic, change };
+    const seconds = latencyOf(latencies, application.namespace, proxiedServices(urls));
+    return { ...application, urls, traffic, seconds, change };
   });
   return (
     <Table
@@ -174,6 +176,16 @@ export function Applications({ cluster }: { cluster: Cluster }): VNode {
           ({ traffic }) => traffic?.rate,
         ],
         [
+          'Latency',
+          ({ seconds }) =>
+            seconds !== undefined && (
+              <span class="unbroken" title="95th percentile">
+                {FORMATS.seconds(seconds)}
+              </span>
+            ),
+          ({ seconds }) => seconds,
+        ],
+        [
           'Last change',
           ({ id, change }) =>
             change && <LastChange id={id} change={change} nowMs={cluster.nowMs.value} />,
@@ -183,3 +195,12 @@ export function Applications({ cluster }: { cluster: Cluster }): VNode {
     />
   );
 }
+
+export const ApplicationsPage = ({ cluster }: { cluster: Cluster }): VNode => (
+  <>
+    <div class="unseen">
+      <Heading>Applications</Heading>
+    </div>
+    <Applications cluster={cluster} />
+  </>
+);

@@ -105,7 +105,7 @@ function pollFindings(
 ): Pick<Cluster, 'findings' | 'findingsGap' | 'healthOf'> {
   const isPartial = signal(false);
   const served = poll<List<ServedFinding>>(
-    `${SKEIN_API}${within}/findings`,
+    `${SKEIN_API}${within}/findings?logs=true`,
     POLL_INTERVAL_MS,
     stopped,
     { onMissing: (zones) => (isPartial.value = zones.length > 0) },

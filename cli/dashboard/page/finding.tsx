@@ -18,6 +18,7 @@ const CARDS_LIMIT = 5;
 /** Further cards show only their title until they are opened. */
 const OPEN_LIMIT = 2;
 const AFFECTED_LIMIT = 5;
+const PHONE = '(max-width: 480px)';
 
 /** Opens the object's YAML editor. Hidden from users who may not change the object. */
 export function EditButton({ subject }: { subject: Subject }): VNode | null {
@@ -100,7 +101,18 @@ interface CardProps {
 
 function FindingCard({ finding, nowMs, startsOpen }: CardProps): VNode {
   const [wasOpened, setOpened] = useState(false);
-  const { health, subject, impact, title, cause, evidence, remedies, since, silencedBy } = finding;
+  const {
+    health,
+    subject,
+    impact,
+    title,
+    cause,
+    observations = [],
+    evidence,
+    remedies,
+    since,
+    silencedBy,
+  } = finding;
   const link = aboutLink(subject);
   const isLinked = subject.kind !== 'Doctor' && link !== location.hash.split('?')[0];
   const heading = <h3>{isLinked ? <a href={link}>{plainText(title)}</a> : plainText(title)}</h3>;
@@ -147,6 +159,13 @@ function FindingCard({ finding, nowMs, startsOpen }: CardProps): VNode {
             <Words text={asSentence(cause)} />
           </p>
         )}
+        {observations.length > 0 && (
+          <ul class="observations" aria-label="What differs from before">
+            {observations.map((text) => (
+              <li key={text}>{plainText(text)}</li>
+            ))}
+          </ul>
+        )}
         {evidence.map(({ label, lines }) => (
           <figure key={label} class="evidence">
             <figcaption>{plainText(label)}</figcaption>
@@ -169,9 +188,12 @@ function FindingCard({ finding, nowMs, startsOpen }: CardProps): VNode {
 export function FindingList({
   findings,
   nowMs,
+  isAboveTabs = false,
 }: {
   findings: readonly Finding[];
   nowMs: number;
+  /** An open card would push them off a phone's first screen. */
+  isAboveTabs?: boolean;
 }): VNode | null {
   const [isWhole, setWhole] = useState(false);
   const shown = isWhole ? findings : findings.slice(0, CARDS_LIMIT);
@@ -183,7 +205,7 @@ export function FindingList({
             key={finding.id}
             finding={finding}
             nowMs={nowMs}
-            startsOpen={at < OPEN_LIMIT}
+            startsOpen={at < OPEN_LIMIT && !(isAboveTabs && matchMedia(PHONE).matches)}
           />
         ))}
       </ol>

@@ -9,6 +9,7 @@ import type { ChosenContainer } from './application/container-choice.tsx';
 import { chooseContainer, ContainerChoice } from './application/container-choice.tsx';
 import { linesOf } from './ask.ts';
 import { Command } from './parts.tsx';
+import { isError } from '../log-summary.ts';
 
 const LINES_LIMIT = 1_000;
 const TAIL = 200;
@@ -73,7 +74,9 @@ export function LastLines({ workload, query }: Props): VNode {
         <PodLines key={chosen.target} namespace={namespace} chosen={chosen} />
       )}
       <p class="more">
-        <a href={logsLink(all)}>Search the logs of all its pods, including deleted ones</a>
+        <a href={logsLink(all)}>
+          Search the logs of all its pods, including deleted ones, and its failed requests
+        </a>
       </p>
     </section>
   );
@@ -119,7 +122,16 @@ function PodLines({ namespace, chosen }: { namespace: string; chosen: ChosenCont
           aria-label={`Log of ${pod.name}`}
           onScroll={onScroll}
         >
-          {lines.join('\n')}
+          {lines.map((text, at) => {
+            const line = at === 0 ? text : `\n${text}`;
+            return isError({ text }) ? (
+              <strong key={at} class="danger">
+                {line}
+              </strong>
+            ) : (
+              line
+            );
+          })}
         </pre>
       )}
       <Command line={`skein logs ${target} ${isPrevious ? '--previous' : '-f'}`} />

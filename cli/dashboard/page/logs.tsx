@@ -6,9 +6,11 @@ import { plural } from '../health.ts';
 import type { LogEnd, LogLine, LogSearch } from '../log-search.ts';
 import { lineKey, logSearchQuery, piecesOf, searchLine } from '../log-search.ts';
 import { plainText } from '../plain-text.ts';
-import { logsLink } from '../route.ts';
+import { logsLink, aboutLink } from '../route.ts';
 import { useFoundLines } from './found-lines.ts';
 import { Command, Heading, Words } from './parts.tsx';
+import { Download, Histogram } from './log-tools.tsx';
+import { isError } from '../log-summary.ts';
 
 const TYPING_MS = 400;
 /** Within this many pixels of the end, the list counts as scrolled to the end. */
@@ -29,18 +31,25 @@ interface RowProps {
 }
 
 function Row({ line, contains, narrow, showsNamespace }: RowProps): VNode {
-  const { time, namespace, pod, node, text, gone, gap } = line;
+  const { time, namespace, pod, node, text, gone, gap, isRequest } = line;
   const at = new Date(time);
   return (
-    <li class={gap === true ? 'gap' : ''}>
+    <li class={gap === true ? 'gap' : isError(line) ? 'error' : ''}>
       <time dateTime={time} title={at.toLocaleString()}>
         {at.toLocaleTimeString(undefined, { hour12: false })}
       </time>
       <span>
-        <a class="pod" href={narrow(`pod:${pod}`)} title={`${pod} in ${namespace}, on ${node}`}>
+        <a
+          class="pod"
+          href={
+            isRequest ? aboutLink({ kind: 'Service', namespace, name: pod }) : narrow(`pod:${pod}`)
+          }
+          title={`${pod} in ${namespace}, on ${node}`}
+        >
           {showsNamespace ? `${namespace}/${pod}` : pod}
         </a>{' '}
         {gone === true && <span class="tag">gone</span>}
+        {isRequest === true && <span class="tag">proxy</span>}
       </span>
       <code class="text">
         {piecesOf(plainText(text), contains).map((segment, index) =>
@@ -173,7 +182,9 @@ export function SearchedLogs({ typed, since, scope = '', linkTo }: SearchProps):
           />
           show new ones
         </label>
+        {lines.length > 0 && <Download search={search} />}
       </p>
+      <Histogram lines={lines} />
       {end !== undefined && <Missing end={end} />}
       {trouble !== undefined && (
         <p class="lost" role="alert">

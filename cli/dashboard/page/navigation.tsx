@@ -6,6 +6,7 @@ import { listOf, type Route } from '../route.ts';
 
 const TITLES = {
   now: 'Now',
+  applications: 'Applications',
   workloads: 'Workloads',
   logs: 'Logs',
   map: 'Map',
@@ -15,11 +16,12 @@ const TITLES = {
   jobs: 'Jobs',
   alerts: 'Alerts',
 } as const;
+const KEYS = '1a23456789';
 const ALWAYS_SHOWN = 4;
 
 function sectionOf(route: Route): string | undefined {
   if (route.page === 'about') return listOf(route.subject.kind);
-  if (route.page === 'application') return 'now';
+  if (route.page === 'application') return 'applications';
   return route.page === 'workload' ? 'workloads' : route.page;
 }
 
@@ -31,7 +33,7 @@ export function Navigation({ route, hasMachines }: { route: Route; hasMachines: 
       <a
         key={page}
         href={page === 'now' ? '#/' : `#/${page}`}
-        aria-keyshortcuts={String(at + 1)}
+        aria-keyshortcuts={KEYS[at]}
         onClick={() => setOpenAt(undefined)}
         {...(page === sectionOf(route) && { 'aria-current': 'page' })}
       >

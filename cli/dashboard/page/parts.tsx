@@ -64,7 +64,7 @@ export function Heading({ children }: { children: ComponentChildren }): VNode {
 export const Url = ({ url, isLink }: ServedUrl): VNode =>
   isLink ? (
     <a class="url" href={url} target="_blank" rel="noreferrer">
-      {url}
+      {url.split(/(?<=\/\/)|(?=\.)|(?<=\w)(?=\/)/).flatMap((part, at) => [part, <wbr key={at} />])}
     </a>
   ) : (
     <span>{plainText(url)}</span>

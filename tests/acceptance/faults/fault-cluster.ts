@@ -10,6 +10,7 @@ import { installCluster } from '../../torture/containers/shop.ts';
 import { eventually } from '../../until.ts';
 import { addressOf, LAPTOP, type Site } from '../site.ts';
 import type { Fault } from './fault.ts';
+import type { CommandResult } from '../shell.ts';
 
 const RECEIVER = `require('http').createServer((request, response) => {
   require('stream/consumers').text(request).then((body) => {
@@ -17,6 +18,13 @@ const RECEIVER = `require('http').createServer((request, response) => {
     response.end();
   });
 }).listen(9099, () => console.error('listening'))`;
+
+interface ApiRequest {
+  readonly method: string;
+  readonly path: string;
+  readonly contentType?: string;
+  readonly body?: unknown;
+}
 
 export interface NotifiedAlert {
   readonly status: string;
@@ -54,6 +62,15 @@ export async function openFaultCluster(site: Site) {
   await run(`skein alerts to http://${LAPTOP}:9099/`);
   const token = (await run('skein token create --api --ttl 2h 2>/dev/null')).trim();
   const server = `https://${addressOf(0)}:6443`;
+  const send = ({
+    method,
+    path,
+    contentType = 'application/json',
+    body,
+  }: ApiRequest): Promise<CommandResult> =>
+    site.onLaptop(
+      `curl -ksS --fail-with-body -X ${method} '${server}${path}' -H 'Authorization: Bearer ${token}' -H 'Content-Type: ${contentType}' --data-binary @- <<'EOF'\n${JSON.stringify(body ?? {})}\nEOF`,
+    );
   const findings = async (flags = ''): Promise<readonly FindingObject[]> =>
     (JSON.parse(await run(`skein why -o json ${flags} 2>/dev/null`)) as { items: FindingObject[] })
       .items;
@@ -74,6 +91,7 @@ export async function openFaultCluster(site: Site) {
   return {
     run,
     server,
+    send,
     findings,
     found,
     cause: async (faults: readonly Fault[]): Promise<void> => {
@@ -122,10 +140,7 @@ export async function openFaultCluster(site: Site) {
       const { command: line, request, edit } = (await found(fault)).remedies[fault.remedy ?? 0]!;
       assert.equal(edit !== undefined, fault.edits !== undefined, line);
       if (isButton && request !== undefined) {
-        const { method, path, contentType = 'application/json', body } = request;
-        const sent = await site.onLaptop(
-          `curl -ksS --fail-with-body -X ${method} ${server}${path} -H 'Authorization: Bearer ${token}' -H 'Content-Type: ${contentType}' -d @- <<'EOF'\n${JSON.stringify(body ?? {})}\nEOF`,
-        );
+        const sent = await send(request);
         assert.equal(sent.code, 0, sent.output);
       } else {
         await run(

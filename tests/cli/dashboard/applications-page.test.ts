@@ -112,6 +112,71 @@ describe('the pages of applications', function () {
     deepEqual((await web()).spec!.containers[0]!.env, env);
   });
 
+  it('are in the navigation, mark changes in their charts, and show what differs from before', async () => {
+    const observations = [
+      '32 s before, anna changed web: main.image web:1.3 → web:1.4',
+      'New in the log of web: "<b>Killed</b>" (176 times)',
+    ];
+    cluster.told.findings = cluster.told.findings.map((one) => ({
+      ...one,
+      status: { ...one.status, observations },
+    }));
+    await page.getByRole('navigation').getByRole('link', { name: 'Applications' }).click();
+    await page.getByRole('columnheader', { name: 'Latency' }).waitFor();
+    await page.getByRole('link', { name: 'shop', exact: true }).click();
+    await page.getByText(observations[1]!).waitFor();
+    await page.getByText('1 change in this period').click();
+    await page.getByText('anna changed Deployment web: main.image web:1.3 → web:1.4').waitFor();
+    await assertLooksRight(page, 'application-changes');
+  });
+
+  it('show the variables of a Compose service, and change one in a new Secret, which an undo leaves', async () => {
+    const [path, secrets] = [
+      '/apis/apps/v1/namespaces/blog/deployments/web',
+      '/api/v1/namespaces/blog/secrets',
+    ];
+    const first = 'web-env-0123456789';
+    await cluster.put(secrets, {
+      metadata: { name: first },
+      stringData: { GREETING: 'hällo', PORT: '80' },
+    });
+    await cluster.patch(path, {
+      metadata: { labels: { 'skein.dev/compose-service': 'web' } },
+      spec: {
+        template: {
+          spec: {
+            containers: [
+              { name: 'main', image: 'web:1', envFrom: [{ secretRef: { name: first } }] },
+            ],
+          },
+        },
+      },
+    });
+    await open('apps/blog?tab=configuration');
+    await page.getByRole('link', { name: '2 variables' }).click();
+    await page.getByText('GREETING', { exact: true }).waitFor();
+    equal(await page.getByText('hällo').count(), 0);
+    await press('Show values');
+    await page.getByText('hällo').waitFor();
+    await assertLooksRight(page, 'compose-variables');
+    await press('Change GREETING');
+    await page.getByLabel('Value').fill('good day');
+    await save();
+    await page.getByText('good day').waitFor();
+    const { spec } = (await cluster.fixture.json('GET', path)) as Deployment;
+    const [source, ...more] = spec!.template.spec!.containers[0]!.envFrom!;
+    const dataOf = async (name: string): Promise<unknown> =>
+      (await cluster.fixture.json('GET', `${secrets}/${name}`))['data'];
+    deepEqual(
+      [more, await dataOf(source!.secretRef!.name!)],
+      [[], { GREETING: btoa('good day'), PORT: btoa('80') }],
+    );
+    deepEqual(await dataOf(first), {
+      GREETING: Buffer.from('hällo').toString('base64'),
+      PORT: btoa('80'),
+    });
+  });
+
   it('ask before they delete', async () => {
     await open('workloads/blog/Deployment/web');
     await press('Delete');

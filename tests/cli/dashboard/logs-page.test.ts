@@ -4,8 +4,17 @@ import { deepEqual, equal, ok } from 'node:assert/strict';
 import type { Browser } from 'playwright-core';
 import type { LogLine } from '../../../cli/dashboard/log-search.ts';
 import { ADMIN_TOKEN } from '../../actors/api/api-fixture.ts';
-import { assertAccessible, assertFits, openPage, PHONE, signIn, startBrowser } from './browser.ts';
+import {
+  assertAccessible,
+  assertFits,
+  openPage,
+  PHONE,
+  signIn,
+  startBrowser,
+  assertLooksRight,
+} from './browser.ts';
 import { startShownCluster, type ShownCluster } from './shown-cluster.ts';
+import { readFile } from 'node:fs/promises';
 
 describe('the page Logs', function () {
   let browser: Browser;
@@ -64,6 +73,32 @@ describe('the page Logs', function () {
     const lines = (await page.locator('.log').boundingBox())!;
     const buttons = (await page.getByRole('navigation').boundingBox())!;
     ok(lines.y + lines.height <= buttons.y, JSON.stringify({ lines, buttons }));
+    await page.context().close();
+  });
+
+  it('marks errors and failed requests, also in its histogram, and downloads the lines', async () => {
+    const failure = 'GET /checkout 504 after 60.0 s: no response in time from pod web-new';
+    cluster.told.lines = [
+      ...Array.from({ length: 80 }, (_, at) => line(400 - 3 * at - (at % 7), `GET / 200 ${at} ms`)),
+      line(120, 'ERROR the pool is empty'),
+      { ...line(100, failure), pod: 'web', isRequest: true },
+      line(80, 'GET / 200 4 ms'),
+    ];
+    const { page } = await openPage(browser, cluster.nowMs);
+    await signIn(page, cluster.server, ADMIN_TOKEN, '#/logs');
+    await page.getByRole('img', { name: /^The lines from .* with 2 errors$/ }).waitFor();
+    deepEqual(await page.locator('.log .error .text').allTextContents(), [
+      'ERROR the pool is empty',
+      failure,
+    ]);
+    await assertLooksRight(page, 'logs');
+    const download = page.waitForEvent('download');
+    await page.getByRole('button', { name: 'Download' }).click();
+    const saved = (await readFile(await (await download).path(), 'utf8')).trimEnd().split('\n');
+    deepEqual(
+      [saved.length, saved.at(-2)?.replace(/^\S+ /, '')],
+      [83, `shop/web proxy ${failure}`],
+    );
     await page.context().close();
   });
 });

@@ -150,11 +150,11 @@ describe('the page Now', function () {
       [503, 'the peer does not respond with its findings'],
     ] as const) {
       await verdict(page, 'All 3 machines and 2 workloads are healthy.');
-      await page.route(/findings$/, (route) => route.fulfill({ status, json: {} }));
+      await page.route(/findings\?/, (route) => route.fulfill({ status, json: {} }));
       await pollNow(page);
       await verdict(page, `Health is unknown: ${why}.`);
       equal(await page.locator('.mark.well').count(), 0);
-      await page.unroute(/findings$/);
+      await page.unroute(/findings\?/);
       await pollNow(page);
     }
     await page.context().close();

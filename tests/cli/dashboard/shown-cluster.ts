@@ -143,7 +143,10 @@ export async function startShownCluster(
       verbs: ['list'],
       handler: async ({ query }) => {
         const texts = query.getAll('contains');
-        const found = told.lines.filter(({ text }) => texts.every((one) => text.includes(one)));
+        const found = told.lines.filter(
+          ({ text, isRequest = false }) =>
+            isRequest === query.has('requests') && texts.every((one) => text.includes(one)),
+        );
         const answer = [...found, told.end].map((line) => `${JSON.stringify(line)}\n`);
         return ok({ stream: Readable.from(answer) });
       },

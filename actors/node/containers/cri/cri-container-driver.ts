@@ -40,6 +40,9 @@ import { provideSandboxImage } from './sandbox-image.ts';
 import { directoryUsage } from '../volumes/disk/directory-usage.ts';
 import type { CriDependencies } from './engine-part.ts';
 import { createPodLogDirectories, type VarLog } from './var-log.ts';
+import { containerCgroups } from './fence/pod-processes.ts';
+import { readLimitCounters } from '../keeper/cgroup.ts';
+import type { LimitUsage } from '../../../objects/containers/limit-counters.ts';
 
 export interface CriDriverOptions {
   /** The engine's unix socket. */
@@ -99,6 +102,20 @@ async function readUsage(client: CriClient, owner: string): Promise<readonly Con
   });
 }
 
+/** CRI has none of these counters, so they are read from the cgroups. */
+async function readLimitUsage(
+  containers: readonly ContainerStatus[],
+  podCgroupOf: (id: string) => Promise<string | undefined>,
+): Promise<readonly LimitUsage[]> {
+  const usage: LimitUsage[] = [];
+  for (const { id, podUid, name } of containers.filter(({ state }) => state === 'running')) {
+    const podCgroup = await podCgroupOf(id);
+    const [directory] = podCgroup === undefined ? [] : containerCgroups([id], podCgroup);
+    if (directory !== undefined) usage.push({ podUid, name, ...readLimitCounters(directory) });
+  }
+  return usage;
+}
+
 export function createCriContainerDriver(options: CriDriverOptions): ContainerDriver {
   const { owner, directory, nodeAddress = () => '127.0.0.1', log } = options;
   const client = createCriClient(options.socket, options.responseTimeoutMs);
@@ -134,10 +151,11 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
   const networks = createSandboxNetworks(client, table);
   const sandboxes = createPodSandboxes(part, sandboxImage.provide, networks);
   const containers = createPodContainers(part);
-  const streams = createEngineStreams(client, (id) => {
+  const podCgroupOf = (id: string): Promise<string | undefined> => {
     const sandbox = table.sandboxes.of(table.container(id)?.status.podUid ?? '').at(-1)?.sandbox;
     return groups.directory(sandbox?.config.cgroupParent);
-  });
+  };
+  const streams = createEngineStreams(client, podCgroupOf);
   const statuses = (): readonly ContainerStatus[] => table.containers().map(({ status }) => status);
   let follower: EngineFollower | undefined;
   let stopRotation = (): void => undefined;
@@ -237,6 +255,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
     },
     ...createContainerFreezer(),
     usage: () => readUsage(client, owner),
+    limitUsage: () => readLimitUsage(statuses(), podCgroupOf),
     networkUsage: networks.usage,
     listeningPorts: networks.listeningPorts,
     isClosingConnections: networks.isClosingConnections,

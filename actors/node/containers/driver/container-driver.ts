@@ -11,6 +11,7 @@ import type { ContainerConfig, ContainerResources } from './container-config.ts'
 import type { ImageStore } from '../../../objects/images/image-store.ts';
 import type { GracefulStop } from './graceful-stop.ts';
 import type { PodConfig, PodPort } from './pod-config.ts';
+import type { LimitUsage } from '../../../objects/containers/limit-counters.ts';
 
 /**
  * A declared port, and the port at `PodSandbox.address` that serves it. Both are equal when each pod has its own
@@ -210,6 +211,8 @@ export interface ContainerDriver {
   readonly watchFreezes?: (id: string) => () => boolean;
   /** The resource usage of all running containers. */
   readonly usage: () => Promise<readonly ContainerUsage[]>;
+  /** Of the running containers. Absent if the driver does not measure it. */
+  readonly limitUsage?: () => Promise<readonly LimitUsage[]>;
   /** The traffic of the pods that have a network of their own. Absent if no pod has one. */
   readonly networkUsage?: () => Promise<readonly PodNetworkUsage[]>;
   /** The ports at which other pods can connect to this one now. Absent if no pod has a network of its own. */

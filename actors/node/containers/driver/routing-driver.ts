@@ -66,6 +66,7 @@ export function createRoutingDriver(
     ...(engine.connect === undefined ? {} : { connect: engine.connect }),
     ...(engine.freeze === undefined ? {} : { freeze: engine.freeze }),
     ...(engine.watchFreezes === undefined ? {} : { watchFreezes: engine.watchFreezes }),
+    ...(engine.limitUsage && { limitUsage: engine.limitUsage }),
     ...(engine.networkUsage === undefined ? {} : { networkUsage: engine.networkUsage }),
     ...(engine.listeningPorts === undefined ? {} : { listeningPorts: engine.listeningPorts }),
     ...(engine.isClosingConnections && { isClosingConnections: engine.isClosingConnections }),

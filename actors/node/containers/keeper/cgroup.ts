@@ -13,6 +13,7 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { ContainerResources } from '../driver/container-config.ts';
+import type { LimitCounters } from '../../../objects/containers/limit-counters.ts';
 
 const ROOT = '/sys/fs/cgroup';
 const CONTROLLERS = ['memory', 'cpu', 'pids'] as const;
@@ -181,6 +182,31 @@ export function memoryKills(path: string): number {
   return numberIn(join(memoryTree(), path, file), /^oom_kill (\d+)$/m);
 }
 
+const EXAMINED_PROCESSES_LIMIT = 4;
+
+/** `directory` is the group's directory as `findCgroup` returns it. */
+export function readLimitCounters(directory: string): LimitCounters {
+  const tree = memoryTree();
+  const fileOf = (name: string): string =>
+    join(
+      tree === ROOT ? ROOT : `${ROOT}/${name.split('.')[0]}`,
+      directory.slice(tree.length),
+      name,
+    );
+  const cpu = textIn(fileOf('cpu.stat'));
+  const pids = textIn(join(directory, 'cgroup.procs')).match(/\d+/g) ?? [];
+  return {
+    cpuPeriods: Number(/^nr_periods (\d+)$/m.exec(cpu)?.[1] ?? 0),
+    throttledPeriods: Number(/^nr_throttled (\d+)$/m.exec(cpu)?.[1] ?? 0),
+    oomKills: memoryKills(directory.slice(tree.length)),
+    processes: pids.length,
+    stoppedProcesses: pids
+      .slice(0, EXAMINED_PROCESSES_LIMIT)
+      .filter((pid) => /\) T [^)]*$/.test(textIn(`/proc/${pid}/stat`))).length,
+    refusedForks: numberIn(fileOf('pids.events'), /^max (\d+)$/m),
+  };
+}
+
 /** The memory in use by this process's own group, without page cache that can be freed, in bytes. */
 export function ownMemoryInUse(): number {
   const home = ownGroupIn(memoryTree());
@@ -191,10 +217,13 @@ export function ownMemoryInUse(): number {
 }
 
 /** 0 when the file or the line does not exist. */
-function numberIn(file: string, pattern: RegExp): number {
+const numberIn = (file: string, pattern: RegExp): number =>
+  Number(pattern.exec(textIn(file))?.[1] ?? 0);
+
+function textIn(file: string): string {
   let text = '';
   tryTo(() => (text = readFileSync(file, 'latin1')));
-  return Number(pattern.exec(text)?.[1] ?? 0);
+  return text;
 }
 
 /**

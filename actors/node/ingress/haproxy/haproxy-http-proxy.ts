@@ -277,6 +277,8 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   return {
     workerUid,
     traffic: meter.read,
+    serverTraffic: meter.serverTotals,
+    onFailures: meter.onFailures,
     activity: workers.activity,
     programProblem: () => ('why' in installed ? installed.why : undefined),
     serve: (site) =>
@@ -284,7 +286,8 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
         const served = await serve(site);
         if (!served.ok) return served;
         watch();
-        meter.follow(site.sections);
+        const slots = new Map(known?.site.sections.map((one) => [one.name, one.slots]));
+        meter.follow(site.sections.map((one) => ({ ...one, slots: slots.get(one.name) ?? [] })));
         return served;
       }),
     onEnd: (ended) => {

@@ -19,6 +19,8 @@ const COORDINATOR_TIMEOUT_MS = 5_000;
 const SETTLE_MS = 2_000;
 /** How long the requests that have waited may take, until they count as unanswered. */
 const RESPONSE_TIMEOUT_MS = 8_000;
+/** How long failures are counted after the deadline, while the new pod is not ready. */
+const OUTAGE_TIMEOUT_MS = 600_000;
 const HOLDS_LIMIT = 1_000;
 /** How many pauses can be read. */
 const PAUSES_LIMIT = 1_000;
@@ -43,7 +45,8 @@ interface Pause {
   readonly backends: Set<string>;
   limitMs: number;
   counts: PauseCounts;
-  hasExpired: boolean;
+  /** The hold whose deadline has ended the pause, and when its Services were last seen without a ready pod. */
+  expired: { readonly active: ActiveHold; downMs: number } | undefined;
   /** When the last request was released, by both clocks. */
   released: { readonly atMs: number; readonly wallMs: number } | undefined;
   isOpen: boolean;
@@ -87,6 +90,10 @@ export function createHoldTable(deps: HoldTableDependencies): HoldTable {
       active.settling?.services.filter((service) => !isReady(active, service)) ??
         coveredServices(view, active.namespace, active.hold),
     );
+  const isDown = (active: ActiveHold): boolean =>
+    [...active.wereReady, ...active.hold.awaited.map(({ service }) => service)].some(
+      (service) => !isReady(active, service),
+    );
   const currentPause = (namespace: string): Pause | undefined =>
     pauses.findLast((pause) => pause.namespace === namespace && pause.released === undefined);
 
@@ -100,7 +107,7 @@ export function createHoldTable(deps: HoldTableDependencies): HoldTable {
       backends: new Set(),
       limitMs: 0,
       counts: NO_COUNTS,
-      hasExpired: false,
+      expired: undefined,
       released: undefined,
       isOpen: true,
     };
@@ -165,7 +172,7 @@ export function createHoldTable(deps: HoldTableDependencies): HoldTable {
     const { namespace, hold, settling } = active;
     if (nowMs >= active.deadlineMs) {
       const pause = heldSections(active).length > 0 ? currentPause(namespace) : undefined;
-      if (pause !== undefined) pause.hasExpired = true;
+      if (pause !== undefined) pause.expired = { active, downMs: nowMs };
       holds.delete(id);
     } else if (settling !== undefined) {
       if (heldSections(active).length > 0) settling.sinceMs = nowMs;
@@ -180,8 +187,17 @@ export function createHoldTable(deps: HoldTableDependencies): HoldTable {
     await read(pause);
     if (pause.released === undefined) return;
     const { waited, unanswered } = totalsOf(pause.counts);
-    const sinceMs = clock.monotonicMs() - pause.released.atMs;
-    if (waited === 0 || sinceMs >= (unanswered === 0 ? SETTLE_MS : RESPONSE_TIMEOUT_MS))
+    const nowMs = clock.monotonicMs();
+    const { expired, released } = pause;
+    if (
+      expired !== undefined &&
+      nowMs - released.atMs < OUTAGE_TIMEOUT_MS &&
+      isDown(expired.active)
+    )
+      expired.downMs = nowMs;
+    const sinceMs = nowMs - Math.max(released.atMs, expired?.downMs ?? 0);
+    const isUnaffected = waited === 0 && expired === undefined;
+    if (isUnaffected || sinceMs >= (unanswered === 0 ? SETTLE_MS : RESPONSE_TIMEOUT_MS))
       pause.isOpen = false;
   }
 
@@ -240,10 +256,15 @@ export function createHoldTable(deps: HoldTableDependencies): HoldTable {
       const fromMs = clock.monotonicMs() - withinMs;
       return pauses
         .filter(({ released }) => (released?.atMs ?? Infinity) >= fromMs)
-        .map(({ namespace, isOpen, backends, counts, limitMs, released, hasExpired }) => {
+        .map(({ namespace, isOpen, backends, counts, limitMs, released, expired }) => {
           const endMs = released?.wallMs ?? clock.wallMs();
           const longestWaitMs = Math.min(limitMs, Math.max(0, endMs - (counts.firstMs ?? endMs)));
-          const about = { namespace, isOpen, backends: [...backends], hasExpired };
+          const about = {
+            namespace,
+            isOpen,
+            backends: [...backends],
+            hasExpired: expired !== undefined,
+          };
           return { ...about, ...totalsOf(counts), longestWaitMs };
         });
     },

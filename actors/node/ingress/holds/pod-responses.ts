@@ -1,7 +1,7 @@
 // How the pods of a Service respond: to visitors, as this machine's proxy counts, and to the request of `skein why URL`.
 
 import { mapConcurrently, type Clock } from '../../../../runtime/index.ts';
-import type { HttpRoute } from '../../../objects/ingress/http-routes.ts';
+import type { HttpRoute, HttpRoutes } from '../../../objects/ingress/http-routes.ts';
 import type { RequestProxy } from '../../../objects/ingress/proxy-response.ts';
 import { slicesOfService } from '../../../objects/routing/service-slices.ts';
 import { PROBE_TIMEOUT_LIMIT_MS, type HoldRequest, type PodResponses } from './hold-protocol.ts';
@@ -22,12 +22,12 @@ export interface PodResponseDependencies extends StopSources {
 }
 
 /** The Service's route with the shortest path, among those that reach its pods by HTTP/1.1. */
-function mainRoute(
-  { proxy }: PodResponseDependencies,
-  { namespace, service }: Request,
+export function mainRoute(
+  routes: HttpRoutes | undefined,
+  { namespace, service }: Pick<Request, 'namespace' | 'service'>,
 ): HttpRoute | undefined {
-  return (proxy.routes()?.hosts ?? [])
-    .flatMap(({ routes }) => routes)
+  return (routes?.hosts ?? [])
+    .flatMap((host) => host.routes)
     .filter(({ backends: [first], settings: { answer, redirect, protocol = 'http' } }) => {
       const isOwn = first?.namespace === namespace && first.service === service;
       return isOwn && (answer ?? redirect) === undefined && ['http', 'https'].includes(protocol);
@@ -36,7 +36,7 @@ function mainRoute(
 }
 
 /** The URL as a pod gets it. */
-function urlOf({ host, path, settings }: HttpRoute): URL {
+export function urlAtPod({ host, path, settings }: HttpRoute): URL {
   const isRewritten = path.type === 'regex' || (settings.rewrite ?? settings.target) !== undefined;
   const url = new URL(
     `${settings.protocol ?? 'http'}://${host.replace(/^\*+/, 'www') || 'localhost'}`,
@@ -51,7 +51,7 @@ async function probeLocalPods(
 ): Promise<readonly PodResponses[]> {
   const { view, node, sendRequest, clock, proxy } = deps;
   const { namespace, service, probe } = request;
-  const route = mainRoute(deps, request);
+  const route = mainRoute(proxy.routes(), request);
   if (probe === undefined || route === undefined || sendRequest === undefined) return [];
   const { name: portName = '' } =
     view
@@ -81,7 +81,7 @@ async function probeLocalPods(
         async (i) => {
           const timeoutMs = endMs - clock.monotonicMs();
           if (timeoutMs <= 0) return [];
-          const response = await sendRequest(urlOf(route), { ...target, headers, timeoutMs });
+          const response = await sendRequest(urlAtPod(route), { ...target, headers, timeoutMs });
           if (!('error' in response)) return [response.status < 500];
           // Only a request that has had the longest time counts as failed without a response.
           const wasPatient = i < CONCURRENT_PROBES && probe.timeoutMs === PROBE_TIMEOUT_LIMIT_MS;

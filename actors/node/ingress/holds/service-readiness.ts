@@ -67,6 +67,20 @@ export function isReachable(
   );
 }
 
+/** The names of these Services' pods in this zone, by their addresses. */
+export const localPodsByAddress = (
+  view: ObjectView,
+  namespace: string,
+  services: readonly string[],
+): ReadonlyMap<string, string> =>
+  new Map(
+    services
+      .flatMap((service) => endpointsOf(view, namespace, service))
+      .flatMap(({ addresses, targetRef: { name } = {} }) =>
+        name === undefined ? [] : addresses.map((address) => [address, name] as const),
+      ),
+  );
+
 /** The names of the Service's pods in all zones, by the addresses at which the proxy reaches them. */
 export function podsByAddress(
   { view, remoteZones }: StopSources,

@@ -1,7 +1,6 @@
 // The dependencies of a pod: the hosts that its variables name, and the Services that these are. Pure.
 
-import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
-import { parseTimestamp } from '../../../kinds/meta/meta.ts';
+import type { Stored } from '../../../kinds/kinds.ts';
 import { matchesLabels, selectorOfLabels } from '../../../kinds/values/label-selectors.ts';
 import type { Subject } from '../../../objects/health/finding.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -37,6 +36,8 @@ export interface HostReference {
   readonly port: number | undefined;
   /** Absent for a host in a log. */
   readonly variable?: Variable;
+  /** Set if the port has a variable of its own. */
+  readonly portVariable?: Variable | undefined;
 }
 
 /** The variables of all containers, with the values that their Secrets and ConfigMaps have now. */
@@ -83,8 +84,12 @@ export function referencesOf(pod: Pod, view: ObjectView): readonly HostReference
     const [, plain, own] =
       (NAMES_HOST.test(variable.name) && HOST_AND_PORT.exec(variable.value)) || [];
     const portName = variable.name.replace(/HOST(NAME)?$/, 'PORT');
-    const given = Number(own ?? variables.find(({ name }) => name === portName)?.value);
-    return plain === undefined ? [] : [{ host: plain, port: given || undefined, variable }];
+    const portVariable =
+      own === undefined
+        ? variables.find(({ name }) => name === portName && name !== variable.name)
+        : undefined;
+    const given = Number(own ?? portVariable?.value) || undefined;
+    return plain === undefined ? [] : [{ host: plain, port: given, variable, portVariable }];
   });
 }
 
@@ -129,12 +134,3 @@ export const dependenciesOf = (pod: Pod, view: ObjectView): readonly Subject[] =
       ? []
       : subjectOf('Service', service);
   });
-
-/** When a writer of the data last changed the object. The API does not record which keys it changed. */
-export const dataChangedMs = ({ metadata }: KubernetesObject): number =>
-  Math.max(
-    0,
-    ...(metadata?.managedFields ?? [])
-      .filter(({ fieldsV1 = {} }) => 'f:data' in fieldsV1)
-      .map(({ time }) => parseTimestamp(time) ?? 0),
-  );

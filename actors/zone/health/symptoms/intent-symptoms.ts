@@ -13,13 +13,14 @@ import {
 } from '../../../kinds/values/label-selectors.ts';
 import type { Subject } from '../../../objects/health/finding.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { dataChangedMs, variablesOf } from './dependencies.ts';
+import { variablesOf } from './dependencies.ts';
 import { podsOf, type WorkloadKind } from './owners.ts';
 import { podSpecProblems } from './pod-spec-symptoms.ts';
 import { editRemedy, patchRemedy, runRemedy, targetOf } from './remedies.ts';
 import { risk } from './risk.ts';
 import { templatesIn } from './service-symptoms.ts';
 import { createdMs, subjectOf, subjectText, type Observations, type Problem } from './symptom.ts';
+import { dataChangedMs } from '../../../kinds/meta/data-changes.ts';
 
 /** A budget or a network policy whose selector matches neither a pod nor a workload. */
 function selectorProblems(

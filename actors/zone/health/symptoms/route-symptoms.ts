@@ -92,7 +92,7 @@ interface NamedBackend {
   readonly host?: string | undefined;
 }
 
-function backendsOf({ spec }: Ingress): readonly NamedBackend[] {
+export function ingressBackendsOf({ spec }: Ingress): readonly NamedBackend[] {
   const all = (spec?.rules ?? []).flatMap(({ host, http }, rule) =>
     (http?.paths ?? []).map(({ backend }, path) => ({
       service: backend.service,
@@ -253,7 +253,7 @@ export function ingressProblems(ingress: Ingress, seen: Observations): readonly 
       ),
     ];
   }
-  const backends = backendsOf(ingress);
+  const backends = ingressBackendsOf(ingress);
   const missing = backends.flatMap((backend) => {
     const found = serviceBackend(
       view,

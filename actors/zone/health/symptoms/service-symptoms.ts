@@ -20,7 +20,7 @@ import { slicesOfService } from '../../../objects/routing/service-slices.ts';
 import { PROGRESS_MS } from './container-symptoms.ts';
 import { ownerOfPod, WORKLOADS } from './owners.ts';
 import { podProblems, readinessSinceMs } from './pod-symptoms.ts';
-import { editRemedy, patchRemedy, targetOf } from './remedies.ts';
+import { editRemedy, patchRemedy, targetOf, runRemedy } from './remedies.ts';
 import { closestTo } from '../../../values/spelling.ts';
 import {
   APPLY_MS,
@@ -32,6 +32,7 @@ import {
   subjectText,
 } from './symptom.ts';
 import type { Observations, Problem } from './symptom.ts';
+import { routesTo } from './traffic-explanations.ts';
 
 /** The alert delay for a Service that used to work. */
 const LOST_AFTER_MS = MINUTE_MS;
@@ -186,6 +187,18 @@ function unreadyProblem(service: Service, pods: readonly Pod[], seen: Observatio
       !['too-few-pods', 'probe-failing', 'no-room'].includes(rule),
   );
   const isLoss = wasReady || (isFailing && sinceMs - createdMs(service) > LOST_AFTER_MS);
+  // A workload whose pod has completed has no symptom, but visitors expect it to run.
+  const isPublished =
+    (service.spec?.type ?? 'ClusterIP') !== 'ClusterIP' || routesTo(subject, seen).length > 0;
+  const ended = pods.every(isPodCompleted) &&
+    isPublished && {
+      why: `pod ${pods[0]!.metadata.name} has exited with code 0, and is not started again`,
+      remedies: [...owners.values()].map((owner) =>
+        runRemedy('Start it again', owner.namespace, 'rollout', 'restart', targetOf(owner)),
+      ),
+      workloads: [...owners.values()],
+      normalUntilMs: sinceMs + APPLY_MS,
+    };
   return {
     rule: 'service-down',
     impact: 'outage',
@@ -199,6 +212,7 @@ function unreadyProblem(service: Service, pods: readonly Pod[], seen: Observatio
     // The workloads say when waiting has stopped being normal.
     normalUntilMs: NEVER,
     afterMs: isLoss ? LOST_AFTER_MS : PROGRESS_MS,
+    ...ended,
   };
 }
 

@@ -22,15 +22,29 @@ export interface ContainerLog {
   readonly uid: string;
   readonly container: string;
   readonly previous: boolean;
-  /** Only the lines from this time on, and none of another run. */
-  readonly sinceMs?: number | undefined;
 }
 
 /** The log whose last lines are evidence: a container's, or that of a Job whose pods are gone. */
 export type LogSource = ContainerLog | { readonly namespace: string; readonly job: string };
 
+/** When a fault began, as precisely as its evidence tells. */
+export interface Onset {
+  readonly earliestMs: number;
+  readonly latestMs: number;
+}
+
 /** A finding with what the diagnoser needs to follow it to its cause, and to time its alert. */
 export interface Symptom extends Finding {
+  /** The finding's title, if that has figures which change all the time. An alert stores `title`. */
+  readonly headline?: string | undefined;
+  /** For a fault that metrics or logs show. Its alert still counts from when the fault was first found. */
+  readonly onset?: Onset | undefined;
+  /** Whether the same requests succeeded before the onset. Only new log lines can then explain the fault. */
+  readonly workedBefore?: boolean;
+  /** `why` describes the fault, and does not explain it. */
+  readonly isUnexplained?: boolean;
+  /** The workloads whose requests these are. They share the verdict. */
+  readonly workloads?: readonly Subject[];
   readonly log?: LogSource | undefined;
   /** An unschedulable pod, for which the scheduler's verdicts are evidence. */
   readonly pendingPod?: Stored<'Pod'>;

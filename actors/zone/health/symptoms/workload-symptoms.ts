@@ -5,7 +5,7 @@ import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
 import { isPodCompleted } from '../../../kinds/pod/pod-completion.ts';
 import { isPodActive, isPodReady } from '../../../kinds/pod/pod-status.ts';
-import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
+import { charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import { CLAIM_ZONES } from '../../../objects/federation/claim-zones.ts';
 import { unreachableZoneOf, ZONE_UNREACHABLE } from '../../../objects/federation/run-once-zones.ts';
 import type { Impact, Remedy, Subject } from '../../../objects/health/finding.ts';
@@ -20,7 +20,6 @@ import {
   deleteRemedy,
   describeRemedy,
   editRemedy,
-  patchRemedy,
   runRemedy,
   targetOf,
 } from './remedies.ts';
@@ -34,10 +33,12 @@ import {
   subjectText,
 } from './symptom.ts';
 import type { Observations, Problem } from './symptom.ts';
+import { revisionOf, revisionsOf, rollbackRemedy } from './revisions.ts';
 
 /** The pods of one workload fail alike, so only this many are examined. */
 const SAMPLE_LIMIT = 10;
-const REVISION = 'deployment.kubernetes.io/revision';
+/** A controller creates its first pod within this time. */
+const CREATION_MS = 30_000;
 
 type Pod = Stored<'Pod'>;
 type Workload = Stored<WorkloadKind>;
@@ -62,10 +63,7 @@ const countText = (owner: Subject, { ready, wanted }: Count): string =>
 const impactOf = ({ wanted, ready }: Count): Impact =>
   ready >= wanted ? 'risk' : ready > 0 ? 'degraded' : 'outage';
 
-const revisionOf = ({ metadata }: Stored<'ReplicaSet'>): number =>
-  Number(metadata.annotations?.[REVISION] ?? 0);
-
-/** Adds the rollback of a Deployment whose newest revision has the faulty pod: first if the revision before still serves. */
+/** Adds the rollback of a Deployment whose newest revision has the faulty pod, if the revision before still serves. */
 function withRollback(
   owner: Subject,
   object: Workload,
@@ -73,27 +71,15 @@ function withRollback(
   remedies: readonly Remedy[],
   view: ObjectView,
 ): readonly Remedy[] {
-  const [newest, before] = view
-    .listOwnedBy('ReplicaSet', object.metadata.uid)
-    .toSorted((a, b) => revisionOf(b) - revisionOf(a));
+  const [newest, before] = revisionsOf(object, view);
   const template = before?.spec?.template;
   if (template === undefined || newest?.metadata.uid !== controllerOf(pod)?.uid) return remedies;
   // The earlier revision could not start either.
   if (missingInputs({ ...pod, spec: template.spec! }, view).length > 0) return remedies;
-  const { 'pod-template-hash': _hash, ...labels } = template.metadata?.labels ?? {};
-  const value = { ...template, metadata: { ...template.metadata, labels } };
-  const isServing = (before!.status?.readyReplicas ?? 0) > 0;
-  const revision = revisionOf(before!);
-  const rollback = patchRemedy(
-    isServing
-      ? `Roll back to revision ${revision}, which still serves`
-      : `If the last change caused this, roll back to revision ${revision}`,
-    'Roll back',
-    owner,
-    [{ op: 'replace', path: '/spec/template', value }],
-    ['rollout', 'undo', targetOf(owner), `--to-revision=${revision}`],
-  );
-  return isServing ? [rollback, ...remedies] : [...remedies, rollback];
+  // Otherwise the comparison decides whether the last change is to blame.
+  if ((before!.status?.readyReplicas ?? 0) === 0) return remedies;
+  const text = `Roll back to revision ${revisionOf(before!)}, which still serves`;
+  return [rollbackRemedy(text, owner, before!), ...remedies];
 }
 
 /** With `OnDelete` or a partition, a StatefulSet keeps a broken pod after its template was corrected. */
@@ -185,6 +171,7 @@ function shortageProblem(
   owner: Subject,
   object: Workload,
   count: Count,
+  hasPods: boolean,
   { records }: Observations,
 ): Problem | undefined {
   const { conditions } = (object as Stored<'Deployment'>).status ?? {};
@@ -215,10 +202,25 @@ function shortageProblem(
       count.ready >= count.wanted ? `${subjectText(owner)} has a stalled rollout` : title;
     return { ...base, title: stalled, why: progress.message, remedies, afterMs: PROGRESS_MS };
   }
+  if (count.ready >= count.wanted) return undefined;
   // The pods are about to be created, or are in another zone. The objects do not tell since when.
-  return count.ready < count.wanted
-    ? { ...base, remedies, normalUntilMs: NEVER, afterMs: PROGRESS_MS }
-    : undefined;
+  const isExpected = hasPods || spreadOf(records, owner.namespace) !== undefined;
+  if (isExpected) return { ...base, remedies, normalUntilMs: NEVER, afterMs: PROGRESS_MS };
+  const changedMs = Math.max(
+    createdMs(object),
+    ...(object.metadata.managedFields ?? []).map(({ time }) => parseTimestamp(time) ?? 0),
+    ...(conditions ?? []).map(({ lastTransitionTime }) => parseTimestamp(lastTransitionTime) ?? 0),
+  );
+  const isPaused = (object as Stored<'Deployment'>).spec?.paused === true;
+  return {
+    ...base,
+    why: isPaused ? 'it is paused, so no pod is created' : 'it has no pod',
+    remedies: isPaused
+      ? [runRemedy('Resume it', owner.namespace, 'rollout', 'resume', targetOf(owner))]
+      : remedies,
+    normalUntilMs: changedMs + CREATION_MS,
+    afterMs: PROGRESS_MS,
+  };
 }
 
 export function workloadProblems(
@@ -267,7 +269,8 @@ export function workloadProblems(
       : {};
   return [
     ...explained,
-    (!explained.some(isBlocking) && shortageProblem(owner, object, count, seen)) || [],
+    (!explained.some(isBlocking) && shortageProblem(owner, object, count, pods.length > 0, seen)) ||
+      [],
     (backoff === undefined && evictionProblem(owner, pods, seen)) || [],
   ]
     .flat()

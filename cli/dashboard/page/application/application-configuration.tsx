@@ -1,5 +1,6 @@
 // The tab with an application's images, ConfigMaps and Secrets, and the buttons that change them.
 
+import type { Container } from 'kubernetes-types/core/v1.d.ts';
 import type { VNode } from 'preact';
 import { canRoll } from '../../actions.ts';
 import { templateOf, type Source } from '../../application/configuration.ts';
@@ -13,6 +14,9 @@ import { usePolledItems } from '../live.ts';
 import { EVERYTHING, Links, Table } from '../resources/table.tsx';
 import { ImageForm, KeyForm, Opener } from './edit-forms.tsx';
 import { useMay } from './hooks.ts';
+import { VariableCount } from './compose-variables.tsx';
+import { isComposeService, variablesSecretOf } from '../../application/compose-variables.ts';
+import type { Workload } from '../../workloads.ts';
 
 /** The values of Secrets are not fetched. */
 const METADATA_LIST = {
@@ -28,6 +32,17 @@ interface Props {
 const isInternal = ({ metadata: { name, labels = {} } = {} }: AnyObject): boolean =>
   name === 'kube-root-ca.crt' || labels['owner'] === 'helm' || 'skein.dev/compose-record' in labels;
 
+const environmentText = ({ env = [], envFrom = [] }: Container): string =>
+  `${plural(env.length, 'variable')}${envFrom.length > 0 ? `, ${plural(envFrom.length, 'source')}` : ''}`;
+
+/** The variables of a Compose service are changed on its own page. */
+const holdsVariables = (name: string | undefined, workloads: readonly Workload[]): boolean =>
+  workloads.some((workload) =>
+    templateOf(workload).spec?.containers.some(
+      (container) => variablesSecretOf(workload, container) === name,
+    ),
+  );
+
 function Sources({ cluster, application, kind }: Props & { kind: 'ConfigMap' | 'Secret' }): VNode {
   const { namespace, workloads } = application;
   const resource = `${kind.toLowerCase()}s`;
@@ -38,7 +53,7 @@ function Sources({ cluster, application, kind }: Props & { kind: 'ConfigMap' | '
   const mayChange = useMay({ verb: 'patch', resource, namespace }) === true;
   const own = new Set(objectsOf(application, items));
   const rows = items
-    .filter((object) => !isInternal(object))
+    .filter((object) => !isInternal(object) && !holdsVariables(object.metadata?.name, workloads))
     .map((object) => {
       const source: Source = { kind, name: object.metadata?.name ?? '' };
       return { source, isOwn: own.has(object), users: usersOf(source, workloads) };
@@ -109,10 +124,13 @@ export function ApplicationConfiguration(props: Props): VNode {
           ],
           [
             'Environment',
-            ({ workload, container: { env = [], envFrom = [] } }) => (
+            ({ workload, container }) => (
               <a href={`${workloadLink(workload.id)}?tab=configuration`}>
-                {plural(env.length, 'variable')}
-                {envFrom.length > 0 && `, ${plural(envFrom.length, 'source')}`}
+                {isComposeService(workload, container) ? (
+                  <VariableCount workload={workload} container={container} />
+                ) : (
+                  environmentText(container)
+                )}
               </a>
             ),
           ],

@@ -159,7 +159,7 @@ export function ApplicationPage({
             </p>
           ))}
         <p>
-          <a href="#/">All applications</a>
+          <a href="#/applications">All applications</a>
         </p>
       </section>
     );
@@ -178,7 +178,7 @@ export function ApplicationPage({
       <section class="app-summary">
         <div>
           <p class="soft">
-            <a href="#/">Applications</a>
+            <a href="#/applications">Applications</a>
           </p>
           <div class="title">
             <HealthMark of={markOfApplication(application)} />
@@ -190,7 +190,7 @@ export function ApplicationPage({
           </p>
         </div>
         {problems.length > 0 && <h2 class="unseen">Findings</h2>}
-        <FindingList findings={problems} nowMs={cluster.nowMs.value} />
+        <FindingList findings={problems} nowMs={cluster.nowMs.value} isAboveTabs />
       </section>
       <Tabs label={application.id} link={applicationLink(id)} tabs={tabs} query={query} />
     </>

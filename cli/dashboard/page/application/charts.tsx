@@ -1,8 +1,8 @@
-// The charts of a workload or application, with their time range. They query again at each new scrape.
+// The charts of a workload, application or machine, with their time range and changes. They query again at each new scrape.
 
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { Chart, Steps } from '../../application/charts.ts';
+import { type Chart, type Steps, machineCharts } from '../../application/charts.ts';
 import {
   DEFAULT_RANGE,
   FORMATS,
@@ -18,6 +18,11 @@ import type { Workload } from '../../workloads.ts';
 import { ask } from '../ask.ts';
 import { useLoaded, useMay } from './hooks.ts';
 import { Plot, type Plotted } from './plot.tsx';
+import { changeMarks, type ChangeMark } from '../../application/change-marks.ts';
+import { plainText } from '../../plain-text.ts';
+import { plural } from '../../health.ts';
+import { Ago } from '../parts.tsx';
+import { useHistory } from './history.tsx';
 
 interface Loaded extends Plotted {
   /** Errors, and the peers and zones whose series are missing. */
@@ -39,13 +44,20 @@ async function loadChart(chart: Chart, steps: Steps, signal: AbortSignal): Promi
   return { chart, steps, values, problems };
 }
 
-function ChartCard({ chart, plotted }: { chart: Chart; plotted: Plotted | undefined }): VNode {
+interface CardProps {
+  readonly chart: Chart;
+  readonly plotted: Plotted | undefined;
+  readonly marks: readonly ChangeMark[];
+}
+
+function ChartCard({ chart, plotted, marks }: CardProps): VNode {
   const [cursor, setCursor] = useState<number | undefined>(undefined);
   const { lines, unit, title } = plotted?.chart ?? chart;
   const textAt = (line: number): string => {
     const value = plotted?.values[line]?.at(cursor ?? -1) ?? null;
     return value === null ? '–' : FORMATS[unit](value);
   };
+  const marked = marks.find(({ step }) => cursor !== undefined && Math.abs(step - cursor) <= 1);
   const hasData = plotted?.values[0]?.some((value) => value !== null) === true;
   const time = plotted && cursor !== undefined && plotted.steps.start + cursor * plotted.steps.step;
   return (
@@ -60,7 +72,8 @@ function ChartCard({ chart, plotted }: { chart: Chart; plotted: Plotted | undefi
         <b>{textAt(0)}</b>
       </figcaption>
       <div class="app-plot">
-        {hasData && <Plot plotted={plotted} onCursor={setCursor} />}
+        {hasData && <Plot plotted={plotted} marks={marks} onCursor={setCursor} />}
+        {marked !== undefined && <p class="app-mark-text">{plainText(marked.text)}</p>}
         {!hasData && (
           <p class="soft">{plotted === undefined ? 'Loading…' : 'No data in this period'}</p>
         )}
@@ -79,7 +92,9 @@ function ChartCard({ chart, plotted }: { chart: Chart; plotted: Plotted | undefi
 }
 
 interface Props {
+  /** Empty for a machine. */
   readonly namespace: string;
+  readonly machine?: { readonly name: string; readonly zone: string };
   /** The URL of the page. */
   readonly link: string;
   /** The workload whose use of resources is shown. */
@@ -90,11 +105,30 @@ interface Props {
   readonly nowMs: number;
 }
 
-export function Charts({ namespace, link, workload, services, query, nowMs }: Props): VNode | null {
-  const isAllowed = useMay({ verb: 'get', group: 'metrics.k8s.io', resource: 'pods', namespace });
+export function Charts({
+  namespace,
+  machine,
+  link,
+  workload,
+  services,
+  query,
+  nowMs,
+}: Props): VNode | null {
+  const isAllowed = useMay({
+    verb: 'get',
+    group: 'metrics.k8s.io',
+    resource: machine ? 'nodes' : 'pods',
+    namespace,
+  });
+  const { items } = useHistory(namespace);
   const range = RANGES.has(query.get('range') ?? '') ? query.get('range')! : DEFAULT_RANGE;
   const steps = stepsOf(RANGES.get(range)!, nowMs);
+  const changes = items.filter(
+    ({ status }) => !machine || (status.kind === 'Node' && status.name === machine.name),
+  );
+  const marks = changeMarks(changes, steps);
   const charts = [
+    ...(machine === undefined ? [] : machineCharts(machine.name, machine.zone, steps.step)),
     ...(services.length === 0 ? [] : requestCharts(namespace, services, steps.step)),
     ...(workload === undefined ? [] : resourceCharts(workload, steps.step)),
   ];
@@ -137,10 +171,24 @@ export function Charts({ namespace, link, workload, services, query, nowMs }: Pr
           <ChartCard
             key={chart.unit}
             chart={chart}
+            marks={marks}
             plotted={loaded?.find((one) => one.chart.unit === chart.unit)}
           />
         ))}
       </div>
+      {marks.length > 0 && (
+        <details class="notes">
+          <summary>{plural(marks.length, 'change')} in this period</summary>
+          <ol class="changes">
+            {marks.map(({ seconds, text }) => (
+              <li key={`${seconds} ${text}`}>
+                <Ago time={new Date(seconds * 1_000).toISOString()} nowMs={nowMs} />
+                <span>{plainText(text)}</span>
+              </li>
+            ))}
+          </ol>
+        </details>
+      )}
     </section>
   );
 }

@@ -17,6 +17,8 @@ import type { Workload } from '../../workloads.ts';
 import { ask } from '../ask.ts';
 import { ImageForm, KeyForm, Opener, VariableForm } from './edit-forms.tsx';
 import { useList, useLoaded, useMay } from './hooks.ts';
+import { ComposeVariables } from './compose-variables.tsx';
+import { isComposeService, variablesSecretOf } from '../../application/compose-variables.ts';
 
 interface UsedBytes {
   readonly data: {
@@ -117,6 +119,8 @@ export function Configuration({ workload, neighbours }: Props): VNode {
     );
   const settingRows = (container: Container): VNode => {
     const target = { workload, container };
+    const isService = isComposeService(workload, container);
+    const stored = variablesSecretOf(workload, container);
     const changeImage = (setting: Setting): VNode | false =>
       mayChange &&
       setting.name === 'Image' && (
@@ -137,13 +141,16 @@ export function Configuration({ workload, neighbours }: Props): VNode {
     return (
       <div class="app-card app-settings">
         <Rows settings={settingsOf(container)} showSource={showSource} change={changeImage} />
+        {isService && <ComposeVariables {...target} mayChange={mayChange} />}
         <Rows
-          title="Environment"
-          settings={environmentOf(container)}
+          title={isService ? 'Further variables' : 'Environment'}
+          settings={environmentOf(container).filter(
+            ({ sources }) => stored === undefined || sources?.[0]?.name !== stored,
+          )}
           showSource={showSource}
           change={changeVariable}
         >
-          {mayChange && (
+          {mayChange && !isService && (
             <Opener
               text="Add a variable"
               of={`to ${container.name}`}

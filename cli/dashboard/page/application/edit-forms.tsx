@@ -1,6 +1,6 @@
 // The forms that change an image, a variable, or a key of a ConfigMap or Secret, without YAML.
 
-import type { ConfigMap, Container } from 'kubernetes-types/core/v1.d.ts';
+import type { ConfigMap, Container, Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { ComponentChildren, VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { RemedyRequest } from '../../../../actors/objects/health/finding.ts';
@@ -15,6 +15,7 @@ import type { Workload } from '../../workloads.ts';
 import { ask } from '../ask.ts';
 import { Dialog, Failure, useSender } from '../request-button.tsx';
 import { useLoaded } from './hooks.ts';
+import { composeVariableRequests, variablesIn } from '../../application/compose-variables.ts';
 
 const textIn = (form: FormData, name: string): string => (form.get(name) as string | null) ?? '';
 const valueIn = (form: FormData): string | undefined =>
@@ -130,13 +131,29 @@ const Removal = ({
   </label>
 );
 
-/** Without a name, it adds a variable. */
-export function VariableForm({
-  workload,
-  container,
-  name,
-  onClose,
-}: ContainerProps & { name?: string }): VNode {
+interface VariableProps extends ContainerProps {
+  /** Without a name, the form adds a variable. */
+  readonly name?: string;
+  /** For a Compose service: the Secret with its variables, which is empty if it has none. */
+  readonly stored?: Secret | undefined;
+}
+
+const randomSuffix = (): string =>
+  Array.from(crypto.getRandomValues(new Uint8Array(5)), (byte) =>
+    byte.toString(16).padStart(2, '0'),
+  ).join('');
+
+export function VariableForm({ workload, container, name, stored, onClose }: VariableProps): VNode {
+  const requestsOf = (form: FormData): readonly RemedyRequest[] => {
+    const change = { name: name ?? textIn(form, 'name').trim(), value: valueIn(form) };
+    return stored === undefined
+      ? [variableRequest(workload, container, change.name, change.value)]
+      : composeVariableRequests(workload, container, stored, { ...change, suffix: randomSuffix() });
+  };
+  const value =
+    stored === undefined
+      ? container.env?.findLast((one) => one.name === name)?.value
+      : variablesIn(stored).get(name ?? '');
   return (
     <Form
       title={
@@ -145,9 +162,7 @@ export function VariableForm({
           : `Change ${name} of ${workload.name}`
       }
       object={workload.controller}
-      requestsOf={(form) => [
-        variableRequest(workload, container, name ?? textIn(form, 'name').trim(), valueIn(form)),
-      ]}
+      requestsOf={requestsOf}
       onClose={onClose}
     >
       {name === undefined && (
@@ -158,16 +173,12 @@ export function VariableForm({
       )}
       <label>
         Value
-        <textarea
-          name="value"
-          rows={2}
-          defaultValue={container.env?.findLast((one) => one.name === name)?.value ?? ''}
-          {...VERBATIM}
-        />
+        <textarea name="value" rows={2} defaultValue={value ?? ''} {...VERBATIM} />
       </label>
       {name !== undefined && <Removal of={name} />}
       <p class="soft">
-        Saving starts a rollout. Everybody who can see {workload.name} can read the value.
+        Saving starts a rollout.
+        {stored === undefined && ` Everybody who can see ${workload.name} can read the value.`}
       </p>
     </Form>
   );

@@ -1,9 +1,9 @@
 // The change history: who changed which object, and how.
 
 import type { ComponentChildren, VNode } from 'preact';
-import type { ChangeObject } from '../../../../actors/objects/history/change.ts';
+import { type ChangeObject, userText } from '../../../../actors/objects/history/change.ts';
 import type { FieldChange } from '../../../../actors/objects/history/field-changes.ts';
-import { newestFirst, userText } from '../../changes.ts';
+import { newestFirst } from '../../changes.ts';
 import { plainText } from '../../plain-text.ts';
 import { aboutLink } from '../../route.ts';
 import { SKEIN_API } from '../cluster.ts';
@@ -36,10 +36,10 @@ export function FieldChanges({ changes }: { changes: readonly FieldChange[] }): 
   );
 }
 
-/** The newest first. */
+/** The newest first. An empty namespace stands for all, with the machines. */
 export function useHistory(namespace: string): Items<ChangeObject> {
   const { items, state } = usePolledItems<ChangeObject>(
-    `${SKEIN_API}/namespaces/${namespace}/changes`,
+    `${SKEIN_API}${namespace && `/namespaces/${namespace}`}/changes`,
   );
   return { items: newestFirst(items), state };
 }

@@ -5,6 +5,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import uPlot from 'uplot';
 import { FORMATS, ticksOf, timesOf, type Chart, type Steps } from '../../application/charts.ts';
 import { colourOf, isDark } from './theme.ts';
+import type { ChangeMark } from '../../application/change-marks.ts';
 
 export interface Plotted {
   readonly chart: Chart;
@@ -15,6 +16,7 @@ export interface Plotted {
 
 interface Props {
   readonly plotted: Plotted;
+  readonly marks: readonly ChangeMark[];
   /** Gets the step under the pointer, and undefined when the pointer leaves. */
   readonly onCursor: (step: number | undefined) => void;
 }
@@ -35,7 +37,26 @@ const timeTexts: uPlot.Axis.DynamicValues = (_plot, times, _axis, _space, interv
     ),
   );
 
-function optionsOf(box: HTMLElement, { plotted, onCursor }: Props): uPlot.Options {
+/** A dotted line for each change, under a triangle. */
+function drawMarks(plot: uPlot, marks: readonly ChangeMark[], colour: string): void {
+  const { ctx, bbox } = plot;
+  const size = 4 * devicePixelRatio;
+  ctx.save();
+  Object.assign(ctx, { strokeStyle: colour, fillStyle: colour, lineWidth: devicePixelRatio });
+  ctx.setLineDash([size / 2, size / 2]);
+  for (const { seconds } of marks) {
+    const x = Math.round(plot.valToPos(seconds, 'x', true));
+    ctx.stroke(new Path2D(`M${x} ${bbox.top}v${bbox.height}`));
+    ctx.beginPath();
+    ctx.moveTo(x - size, bbox.top - size);
+    ctx.lineTo(x + size, bbox.top - size);
+    ctx.lineTo(x, bbox.top + size / 2);
+    ctx.fill();
+  }
+  ctx.restore();
+}
+
+function optionsOf(box: HTMLElement, { plotted, marks, onCursor }: Props): uPlot.Options {
   const { chart, values } = plotted;
   const ticks = ticksOf(chart.unit, highest(values.flat()));
   const axis = { stroke: colourOf(box, 'soft'), font: FONT, ticks: { show: false } };
@@ -46,7 +67,10 @@ function optionsOf(box: HTMLElement, { plotted, onCursor }: Props): uPlot.Option
     padding: [8, 20, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false } },
-    hooks: { setCursor: [({ cursor }) => onCursor(cursor.idx ?? undefined)] },
+    hooks: {
+      setCursor: [({ cursor }) => onCursor(cursor.idx ?? undefined)],
+      draw: [(plot) => drawMarks(plot, marks, colourOf(box, 'attention'))],
+    },
     scales: { y: { range: [0, ticks.at(-1)!] } },
     axes: [
       { ...axis, size: 24, space: 56, grid: { show: false }, values: timeTexts },
@@ -94,7 +118,7 @@ export function Plot(props: Props): VNode {
       plot.destroy();
       props.onCursor(undefined);
     };
-  }, [props.plotted, isDark.value]);
+  }, [props.plotted, JSON.stringify(props.marks), isDark.value]);
   const peak = FORMATS[chart.unit](highest(values[0]!));
   return <div ref={box} role="img" aria-label={`${chart.title}, at most ${peak} in this period`} />;
 }

@@ -21,6 +21,7 @@ const METADATA_ONLY = { accept: 'application/json;as=PartialObjectMetadata;g=met
 interface AboutProps {
   readonly cluster: Cluster;
   readonly subject: Subject;
+  readonly query?: URLSearchParams | undefined;
 }
 
 function Events({ cluster, subject }: AboutProps): VNode | null {
@@ -47,8 +48,15 @@ function Events({ cluster, subject }: AboutProps): VNode | null {
   );
 }
 
-function Related({ cluster, subject }: AboutProps): VNode | null {
-  if (subject.kind === 'Node') return <MachineDetails cluster={cluster} name={subject.name} />;
+function Related({ cluster, subject, query }: AboutProps): VNode | null {
+  if (subject.kind === 'Node')
+    return (
+      <MachineDetails
+        cluster={cluster}
+        name={subject.name}
+        query={query ?? new URLSearchParams()}
+      />
+    );
   const list = listOf(subject.kind);
   if (list === undefined) return null;
   const selection: Selection = {
@@ -88,7 +96,7 @@ function Title({ cluster, subject, path }: AboutProps & { readonly path: string 
   );
 }
 
-export function AboutPage({ cluster, subject }: AboutProps): VNode {
+export function AboutPage({ cluster, subject, query }: AboutProps): VNode {
   const { kind, namespace, name } = subject;
   const findings = findingsAbout(cluster.findings.value, idOf(subject));
   const list = listOf(kind);
@@ -121,7 +129,7 @@ export function AboutPage({ cluster, subject }: AboutProps): VNode {
           <FindingList findings={findings} nowMs={cluster.nowMs.value} />
         </section>
       )}
-      <Related cluster={cluster} subject={subject} />
+      <Related cluster={cluster} subject={subject} query={query} />
       <Events cluster={cluster} subject={subject} />
       <section aria-label="Command">
         <Command line={`skein why ${targetText(subject)}`} />

@@ -17,10 +17,28 @@ import { activityOf, type MaintenanceObject } from '../../drain.ts';
 import { Maintenance, useMaintenances, WorkInProgress } from './drain.tsx';
 import { LossForecast } from './forecast.tsx';
 import { EVERYTHING, Name, State, Table, type Column, type ListProps } from './table.tsx';
-import { healthRank } from '../../health.ts';
+import { healthRank, byHealth } from '../../health.ts';
+import { lazy } from '../application/lazy.ts';
+import { queryPath, valuesBy } from '../../../client/instant-query.ts';
+import { coresText } from '../../usage.ts';
+import { binaryBytesText } from '../../../output/amounts.ts';
 
 const useDisks = (): DiskOf =>
   machineDisks(usePolled<InstantAnswer>(MACHINE_DISKS_PATH, DISK_INTERVAL_MS).value.value);
+
+const Charts = lazy(async () => (await import('../application/charts.tsx')).Charts);
+
+/** By `NAMESPACE/POD`, for the pods of one machine. */
+function usePodUsage(
+  node: string,
+  zone: string | undefined,
+  inner: (selector: string) => string,
+): ReadonlyMap<string, number> {
+  const path = queryPath(
+    `sum by (namespace, pod) (${inner(`{node="${node}",zone=~"${zone ?? ''}|"}`)})`,
+  );
+  return valuesBy(usePolled<InstantAnswer>(path, DISK_INTERVAL_MS).value.value, 'namespace', 'pod');
+}
 
 const subjectFor = ({ name }: Machine): Subject => ({ kind: 'Node', namespace: '', name });
 
@@ -147,20 +165,37 @@ function Facts({
 export function MachineDetails({
   cluster,
   name,
+  query,
 }: {
   cluster: Cluster;
   name: string;
+  query: URLSearchParams;
 }): VNode | null {
   const diskOf = useDisks();
   const maintenances = useMaintenances();
   const here = cluster.here.value;
   const machine = cluster.machines.value.find((one) => one.name === name);
-  if (machine === undefined) return null;
-  const rows = cluster.workloads.value.flatMap((workload) =>
-    workload.pods
-      .filter(({ pod }) => pod.spec?.nodeName === name && isInZone(pod, here) && !hasEnded(pod))
-      .map((seen) => ({ ...seen, workload })),
+  const cores = usePodUsage(
+    name,
+    here,
+    (selector) => `rate(container_cpu_usage_seconds_total${selector}[2m])`,
   );
+  const bytes = usePodUsage(
+    name,
+    here,
+    (selector) => `container_memory_working_set_bytes${selector}`,
+  );
+  if (machine === undefined) return null;
+  const rows = cluster.workloads.value
+    .flatMap((workload) =>
+      workload.pods
+        .filter(({ pod }) => pod.spec?.nodeName === name && isInZone(pod, here) && !hasEnded(pod))
+        .map((seen) => {
+          const key = `${workload.namespace}/${seen.name}`;
+          return { ...seen, workload, cores: cores.get(key), bytes: bytes.get(key) };
+        }),
+    )
+    .sort((a, b) => byHealth(a.state.health, b.state.health) || (b.cores ?? 0) - (a.cores ?? 0));
   return (
     <>
       <section class="about" aria-label="Machine">
@@ -177,6 +212,16 @@ export function MachineDetails({
           />
         )}
       </section>
+      {machine.hasNode && (
+        <Charts
+          namespace=""
+          machine={{ name, zone: here ?? '' }}
+          link={aboutLink(subjectFor(machine))}
+          services={[]}
+          query={query}
+          nowMs={cluster.nowMs.value}
+        />
+      )}
       <Table
         title="Pods"
         rows={rows}
@@ -206,6 +251,12 @@ export function MachineDetails({
             'Workload',
             ({ workload }) => <a href={aboutLink(workload)}>{workload.name}</a>,
             ({ workload }) => workload.id,
+          ],
+          ['CPU', (row) => row.cores !== undefined && coresText(row.cores), (row) => row.cores],
+          [
+            'Memory',
+            (row) => row.bytes !== undefined && binaryBytesText(row.bytes),
+            (row) => row.bytes,
           ],
           ['Restarts', ({ pod }) => restartsOf(pod), 'text'],
           [

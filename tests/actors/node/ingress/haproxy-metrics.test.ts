@@ -7,6 +7,7 @@ import { skipBecause } from '../../../skip-because.ts';
 import { eventually } from '../../../until.ts';
 import { createAuthority } from '../../api/certificates.ts';
 import { createIngressScene, ingress, leading, nginx, type IngressScene } from './ingress-scene.ts';
+import { failureText } from '../../../../actors/objects/ingress/failed-requests.ts';
 
 const SLOW_MS = 300;
 const SHOP = [
@@ -88,5 +89,31 @@ describe('the request metrics of HAProxy', function () {
     assert.equal((await read('a'))['count'], 0);
     await scene.ask('http://y.org/');
     await counted('a', { count: 1, '2xx': 1 });
+  });
+
+  it('log each failed request once, without its query, and count it for its server', async () => {
+    await scene.pod(
+      'c',
+      createServer(({ url }, response) => {
+        if (url !== '/hangs') response.writeHead(Number(url!.slice(1, 4))).end();
+      }),
+    );
+    assert.ok((await scene.serve(...SHOP, ingress('c', leading({ 'c.org/': 'c' })))).ok);
+    const logged: string[] = [];
+    scene.proxy().onFailures!((service, requests) => {
+      if (service === 'default/c')
+        logged.push(...requests.map((one) => failureText(one, 'c-0').replace(/[\d.]+ s/, 'N s')));
+    });
+    for (const path of ['200', '404', '500?token=secret']) await scene.ask(`http://c.org/${path}`);
+    await scene.metrics();
+    await assert.rejects(scene.ask('http://c.org/hangs', { signal: AbortSignal.timeout(SLOW_MS) }));
+    await eventually(scene.metrics, () => logged.length >= 2);
+    assert.deepEqual(logged, [
+      'GET /500 500 after N s: answered by pod c-0',
+      'GET /hangs 499 after N s: the visitor gave up on pod c-0',
+    ]);
+    const { servers, abandoned } = scene.proxy().serverTraffic!();
+    const { responses, errors, unanswered } = servers.get('default/c 127.0.0.1')!;
+    assert.deepEqual([responses, errors, unanswered, abandoned.get('default/c')], [3, 1, 1, 1]);
   });
 });

@@ -58,6 +58,8 @@ export interface IngressScene {
   readonly rounds: () => number;
   readonly ask: (url: string, options?: RequestOptions & { body?: string }) => Promise<Answer>;
   readonly metrics: () => Promise<readonly MetricFamily[]>;
+  /** The proxy of the present peer. */
+  readonly proxy: () => HttpProxy;
   /** Calls when the proxy has ended by itself. Returns a function that stops it. */
   readonly onEnd: (ended: () => void) => () => void;
   readonly programProblem: () => string | undefined;
@@ -194,6 +196,7 @@ export async function createIngressScene(
     rounds: () => rounds,
     ask: (url, options = {}) => askAt(url, url.startsWith('https') ? httpsPort : httpPort, options),
     metrics: async () => trafficSeries(await proxy.traffic!()),
+    proxy: () => proxy,
     onEnd: (ended) => proxy.onEnd(ended),
     programProblem: () => proxy.programProblem!(),
     nextPeer: () => (proxy = proxyOfPeer()),

@@ -4,7 +4,6 @@ import { deepEqual, doesNotMatch, equal, ok } from 'node:assert/strict';
 import type { ExtraRequest } from '../../../../actors/api/extra-resources.ts';
 import type { KindId } from '../../../../actors/kinds/kinds.ts';
 import {
-  changeOf,
   extendHistory,
   historyRecords,
 } from '../../../../actors/objects/history/change-history.ts';
@@ -15,6 +14,18 @@ import { changeResource } from '../../../../actors/resources/history/change-reso
 import { createFixture } from '../../api/api-fixture.ts';
 import { createMemoryStore } from '../memory-store.ts';
 import { holdingOf } from '../../../../actors/light-peers/partial-replica-kinds.ts';
+import { changeOf } from '../../../../actors/objects/history/recorded-writes.ts';
+import { viewOf } from '../view-of.ts';
+
+const ENVIRONMENTS = Object.entries({ '0123456789': 'VALUE1', abcdef0123: 'VALUE2' }).map(
+  ([hash, value]) => ({
+    kind: 'Secret' as const,
+    object: {
+      metadata: { namespace: 'shop', name: `web-env-${hash}` },
+      data: { SAME: 'VALUE', GREETING: value },
+    },
+  }),
+);
 
 const changed = (
   kind: KindId,
@@ -28,10 +39,11 @@ const changed = (
       kind,
       user: 'anna',
       before: { metadata: { name }, ...before },
-      after: { metadata: { name }, ...after },
+      after: { metadata: { namespace: 'shop', name }, ...after },
       isDeletion: false,
     },
     timeMs,
+    viewOf(ENVIRONMENTS),
   );
 const running = (image: string, env: readonly object[] = []) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image, env }] } } },
@@ -65,6 +77,42 @@ describe('the change history', () => {
     );
     deepEqual(change?.fields.map(fieldText), ['key a', 'key b removed']);
     doesNotMatch(JSON.stringify(change), /VALUE/);
+  });
+
+  it('names the variables that differ between two Secrets of a Compose service', () => {
+    const [before, after] = ENVIRONMENTS.map(({ object: { metadata } }) => ({
+      spec: {
+        template: {
+          spec: {
+            containers: [{ name: 'web', envFrom: [{ secretRef: { name: metadata.name } }] }],
+          },
+        },
+      },
+    }));
+    deepEqual(changed('Deployment', before!, after!)?.fields, [
+      {
+        field: 'variable GREETING',
+        before: undefined,
+        after: undefined,
+        sources: { before: 'web-env-0123456789', after: 'web-env-abcdef0123' },
+      },
+    ]);
+  });
+
+  it('covers machines, kinds without a spec and routes, and has no value of another custom resource', () => {
+    const textsOf = (kind: KindId, before: object, after: object): readonly string[] | undefined =>
+      changed(kind, before, after)?.fields.map(fieldText);
+    const host = (name: string): object => ({ spec: { hostnames: [name] } });
+    deepEqual(textsOf('Node', {}, { spec: { unschedulable: true } }), [
+      'unschedulable set to true',
+    ]);
+    deepEqual(textsOf('Role', { rules: [{ verbs: ['get'] }] }, { rules: [{ verbs: ['list'] }] }), [
+      'rules.0.verbs get → list',
+    ]);
+    deepEqual(textsOf('httproutes.gateway.networking.k8s.io', host('a'), host('b')), [
+      'hostnames a → b',
+    ]);
+    deepEqual(textsOf('databases.example.org', host('a'), host('b')), ['hostnames']);
   });
 
   it('leaves out a write that changes no setting', () => {

@@ -66,15 +66,18 @@ describe('the editor of a namespace', () => {
     setLevel('4');
     const objects = createObjects(store);
     const clock = createSystemClock();
-    const extras = alertResources({
-      // The fixture's store passes writes through the leader's guard.
-      store: { ...store, transact: (...given) => api.fixture.options.store.transact(...given) },
-      mesh: { self: 'one', member: () => undefined },
-      objects,
-      clock,
-      notify: async (receiver) => ok(void notified.push(receiver)),
-      source: () => ({ cluster: 'office', dashboard: '' }),
-    });
+    const extras = alertResources(
+      {
+        // The fixture's store passes writes through the leader's guard.
+        store: { ...store, transact: (...given) => api.fixture.options.store.transact(...given) },
+        mesh: { self: 'one', member: () => undefined },
+        objects,
+        clock,
+        notify: async (receiver) => ok(void notified.push(receiver)),
+        source: () => ({ cluster: 'office', dashboard: '' }),
+      },
+      async () => [],
+    );
     api = await startApiServer({ store, extras, series: new MemorySource([]) });
     await writeDefaultRoles(objects, clock.wallMs());
     for (const name of ['shop', 'bank']) {

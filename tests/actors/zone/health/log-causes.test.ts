@@ -5,7 +5,7 @@ import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { observe } from '../../../../actors/zone/health/diagnoser.ts';
 import { logCause } from '../../../../actors/zone/health/log-causes.ts';
-import { loggedErrors } from '../../../../actors/zone/health/logged-errors.ts';
+import { loggedErrors } from '../../../../actors/zone/health/log-symptoms.ts';
 import { createFixture, createTestClock } from '../../api/api-fixture.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { testSources } from './sources.ts';
@@ -31,6 +31,16 @@ const CASES: readonly Case[] = [
     { hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet' },
   ],
   ['connect ECONNREFUSED 127.0.0.1:5432', /the pod itself; Service database/],
+  [
+    'connect ECONNREFUSED 127.0.0.1:5432',
+    /its variables DB_HOST and DB_PORT name 127.0.0.1:5432/,
+    {
+      env: [
+        { name: 'DB_HOST', value: '127.0.0.1' },
+        { name: 'DB_PORT', value: '5432' },
+      ],
+    },
+  ],
   ['exec /bin/dos.sh: no such file or directory', /Windows line endings/, mounting('/bin'), FILES],
   ['exec /bin/unix.sh: permission denied', /not executable/, mounting('/bin'), FILES],
   ['cat /bin/unix.sh: line 2: curl: not found', undefined, mounting('/bin'), FILES],
@@ -50,7 +60,6 @@ const CASES: readonly Case[] = [
     'pods is forbidden: User "system:serviceaccount:default:agent" cannot list resource "pods"',
     /ServiceAccount agent may not list resource "pods"/,
   ],
-  ['FATAL: database "shop" does not exist', /has no database shop:/],
   ["KeyError: 'API_KEY'", /asks for API_KEY/],
   ['panic: index out of range', undefined],
 ];
@@ -91,9 +100,8 @@ describe('the cause in a log', () => {
   }
 
   it('makes a fault of a running container only if it is confirmed', () => {
-    const log = { node: 'one', uid: '1', container: 'main', previous: false };
     const impactOf = (line: string): string | undefined =>
-      loggedErrors({ owner: OWNER, pod: podOf(mounting('/www'), FILES), log }, [line], seen)
+      loggedErrors({ owner: OWNER, pod: podOf(mounting('/www'), FILES) }, 'main', [line], seen)
         ?.impact;
     assert.equal(impactOf('ERROR could not translate host name "databse"'), 'degraded');
     assert.equal(impactOf('ERROR the payment was declined'), 'note');

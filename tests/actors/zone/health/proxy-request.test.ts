@@ -22,7 +22,10 @@ describe('a request to the ingress proxy', () => {
     const server = createServer(({ headers, url }, response) =>
       response.writeHead(302, { location: `${headers.host}${url}` }).end(),
     );
-    assert.deepEqual(await responseOf(server, 'http://shop.test:81/cart?a=1'), {
+    const response = await responseOf(server, 'http://shop.test:81/cart?a=1');
+    assert.ok('status' in response && response.durationMs! > 0);
+    assert.deepEqual(response, {
+      durationMs: response.durationMs,
       status: 302,
       location: 'shop.test:81/cart?a=1',
       certificate: undefined,

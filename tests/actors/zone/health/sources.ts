@@ -10,12 +10,17 @@ import { createTrafficReadings } from '../../../../actors/zone/health/traffic-re
 import type { Store } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Clock } from '../../../../runtime/index.ts';
 import { MemorySource } from '../../promql/memory-source.ts';
+import {
+  createComparisonReadings,
+  type SearchLogs,
+} from '../../../../actors/zone/health/comparison/comparison-readings.ts';
 
 export const testSources = (
   store: Pick<Store, 'view' | 'watch'>,
   view: ObjectView,
   clock: Clock,
   series: Pick<LeafSource, 'answer'> = new MemorySource([]),
+  searchLogs: SearchLogs = async () => [],
 ): DiagnoserDependencies => ({
   view,
   records: store.view,
@@ -28,5 +33,6 @@ export const testSources = (
   outages: () => [],
   verdictsOn: () => [],
   readLog: async () => ok(Readable.from([Buffer.from('first\nno \u001bdatabase\n')])),
-  searchJobLog: async () => [],
+  searchLogs,
+  comparisons: createComparisonReadings(searchLogs, () => series, clock),
 });

@@ -24,6 +24,8 @@ function problemOf(
     trafficOf: () => ({
       latest: { ...NO_REQUESTS, ...latest },
       recent: { ...NO_REQUESTS, ...recent },
+      timeline: [],
+      excluded: [],
     }),
   };
   return trafficProblems(service, seen as unknown as Observations, known)[0];

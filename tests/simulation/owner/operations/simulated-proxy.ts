@@ -40,6 +40,8 @@ export function createSimulatedProxy(nowMs: () => number): SimulatedProxy {
           address: '',
           isInUse: true,
           streams: 0,
+          sent: 0,
+          answered: 0,
           responses: 0,
           failures: 0,
         };

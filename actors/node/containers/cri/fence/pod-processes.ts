@@ -32,18 +32,22 @@ export async function containedProcesses(
   ids: readonly string[],
   podCgroup?: string,
 ): Promise<readonly number[]> {
-  // CRI-O's container monitor (conmon) is in a cgroup with a similar name. It must survive to report how the container
-  // ended.
-  const isNamedIn = (text: string): boolean =>
-    ids.some((id) => text.includes(id) && !text.includes(`conmon-${id}`));
   const found =
     podCgroup === undefined
-      ? await listProcesses((pid) => (isNamedIn(textOf(`/proc/${pid}/cgroup`)) ? pid : undefined))
-      : childrenOf(podCgroup)
-          .filter((child) => isNamedIn(basename(child)))
-          .flatMap(processesIn);
+      ? await listProcesses((pid) =>
+          namesOneOf(textOf(`/proc/${pid}/cgroup`), ids) ? pid : undefined,
+        )
+      : containerCgroups(ids, podCgroup).flatMap(processesIn);
   return found.filter((pid) => !isDead(pid));
 }
+
+/** CRI-O's container monitor (conmon) is in a cgroup with a similar name. It must survive to report how the container ended. */
+const namesOneOf = (text: string, ids: readonly string[]): boolean =>
+  ids.some((id) => text.includes(id) && !text.includes(`conmon-${id}`));
+
+/** The directories of these containers' cgroups, in that of their pod. */
+export const containerCgroups = (ids: readonly string[], podCgroup: string): readonly string[] =>
+  childrenOf(podCgroup).filter((child) => namesOneOf(basename(child), ids));
 
 function childrenOf(cgroup: string): readonly string[] {
   try {

@@ -2,9 +2,10 @@
 
 import type { Stored } from '../../../../kinds/kinds.ts';
 import type { Labels, MetricFamily, Sample } from '../peer/metric-family.ts';
+import type { LimitCounters } from '../../../../objects/containers/limit-counters.ts';
 
 /** What a driver measures of a running container. */
-export interface MeasuredContainer {
+export interface MeasuredContainer extends Partial<LimitCounters> {
   readonly podUid: string;
   readonly name: string;
   readonly cpuMs: number;
@@ -92,6 +93,37 @@ export function containerSeries(
       'gauge',
       ({ diskBytes }) => diskBytes,
     ),
-    family('processes', 'Processes of the container.', 'gauge', ({ pids }) => pids),
+    family('processes', 'Processes of the container.', 'gauge', (one) => one.processes ?? one.pids),
+    family(
+      'cpu_cfs_periods_total',
+      'Periods in which it ran under a CPU limit.',
+      'counter',
+      (one) => (one.cpuPeriods === 0 ? undefined : one.cpuPeriods),
+    ),
+    family(
+      'cpu_cfs_throttled_periods_total',
+      'Periods in which it reached its CPU limit.',
+      'counter',
+      (one) => (one.cpuPeriods === 0 ? undefined : one.throttledPeriods),
+    ),
+    family(
+      'tasks_state',
+      'Processes in this state.',
+      'gauge',
+      (one) => one.stoppedProcesses || undefined,
+      { state: 'stopped' },
+    ),
+    family(
+      'oom_events_total',
+      'Processes killed for lack of memory.',
+      'counter',
+      (one) => one.oomKills,
+    ),
+    family(
+      'refused_forks_total',
+      'Processes and threads that a limit on their number refused.',
+      'counter',
+      (one) => (one.refusedForks === 0 ? undefined : one.refusedForks),
+    ),
   ];
 }

@@ -15,12 +15,14 @@ import type { UsedClaim } from './machine-text.ts';
 import { nodeSeries } from './node-series.ts';
 import { podSeries } from './pod-series.ts';
 import { zoneSeries } from './zone-series.ts';
+import type { LimitUsage } from '../../../../objects/containers/limit-counters.ts';
 
 export interface OwnExportsDependencies {
   readonly node: string;
   readonly view: Pick<ObjectView, 'get' | 'parsed' | 'podsOnNode' | 'texts'>;
   readonly readMachine: () => Promise<MachineState>;
   readonly readContainers: () => Promise<readonly MeasuredContainer[]>;
+  readonly readContainerLimits?: (() => Promise<readonly LimitUsage[]>) | undefined;
   readonly readPodNetworks?: (() => Promise<readonly MeasuredPodNetwork[]>) | undefined;
   /** The request metrics of this machine's ingress proxy. */
   readonly measureIngress?: (() => Promise<readonly MetricFamily[]>) | undefined;
@@ -106,7 +108,14 @@ export function createOwnExports(
     const known = view.get('Node', '', node);
     const states = [...podSeries(pods), ...(known === undefined ? [] : nodeSeries(known))];
     const ofZone = deps.exportsZoneSeries() ? zoneSeries(view, createPace(clock)) : [];
-    const usage = [...containerSeries(containers, pods), ...podNetworkSeries(networks, pods)];
+    const limits = new Map(
+      (await deps.readContainerLimits?.())?.map((one) => [`${one.podUid}/${one.name}`, one]),
+    );
+    const measured = containers.map((one) => ({
+      ...limits.get(`${one.podUid}/${one.name}`),
+      ...one,
+    }));
+    const usage = [...containerSeries(measured, pods), ...podNetworkSeries(networks, pods)];
     const alerts = deps.exportsZoneSeries() ? (deps.readAlerts?.() ?? []) : [];
     return [
       exported('apiserver', deps.printPeer()),
