@@ -6,6 +6,8 @@ import { waitFor } from '../client/waiting.ts';
 
 /** Longer than any hold. */
 const HOLD_TIMEOUT_MS = 330_000;
+/** After its limit, a pause counts failures until the new pod is ready, which may never happen. */
+const EXPIRED_TIMEOUT_MS = 5_000;
 const REQUEST_TIMEOUT_MS = 10_000;
 
 const requests = (count: number): string => `${count} request${count === 1 ? '' : 's'}`;
@@ -56,8 +58,12 @@ export function watchHeldRequests(
       .catch(() => []);
   };
   return async () => {
+    const endMs = client.clock.monotonicMs();
+    const hasEnded = ({ status }: HoldReport): boolean =>
+      !status.isOpen ||
+      (status.hasExpired && client.clock.monotonicMs() - endMs >= EXPIRED_TIMEOUT_MS);
     const reports = await waitFor(client, terminal.interrupted, read, {
-      until: (found) => found.every(({ status }) => !status.isOpen),
+      until: (found) => found.every(hasEnded),
       timeoutMs: HOLD_TIMEOUT_MS,
     }).catch(() => []);
     return reports

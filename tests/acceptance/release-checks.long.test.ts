@@ -134,6 +134,26 @@ describe('the releases of a Compose service', function () {
     assert.equal(await runningVersion(), before);
   });
 
+  it('are checked by the next deployment if the first was interrupted', async () => {
+    const before = await runningVersion();
+    writeOnLaptop(
+      site(),
+      projectFiles('site', { environment: { FAILING: 1, START_SECONDS: 3, VERSION: ++version } }),
+    );
+    const isApplied = 'skein get deployment web -n site -o yaml | grep -q "^  minReadySeconds: 6"';
+    const { output: first } = await site().onLaptop(
+      `cd site; set -m; skein deploy & until ${isApplied}; do sleep 0.1; done; kill -INT $!; wait`,
+    );
+    assert.match(first, /Interrupted/);
+    await runOnLaptop(site(), 'skein rollout status deployment/web -n site');
+    await withVisitors();
+    const { code, output } = await site().onLaptop('cd site; skein deploy');
+    assert.equal(code, 1, output);
+    assert.match(output, /web failed: the new version failed .*skein compose rollback/);
+    await runOnLaptop(site(), 'cd site; skein compose rollback');
+    assert.equal(await runningVersion(), before);
+  });
+
   for (const [order, keys] of [
     ['start-first', {}],
     ['stop-first', { deploy: STOP_FIRST }],
@@ -162,6 +182,8 @@ describe('the releases of a Compose service', function () {
     assert.equal(code, 0, output);
     assert.match(output, /waited up to 3.0 s, and \d+ failed\. .*x-skein.hold/);
     const failed = (await client!.take()).filter(({ status }) => status !== 200);
+    const reported = Number(/and (\d+) failed/.exec(output)![1]);
+    assert.ok(Math.abs(reported - failed.length) <= 2, `${reported} of ${failed.length}`);
     assert.deepEqual(
       new Set(failed.map(({ status, text }) => `${status} ${text}`)),
       new Set(['503 The site is temporarily unavailable. Try again in a moment.\n']),

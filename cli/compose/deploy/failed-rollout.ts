@@ -10,8 +10,7 @@ import { endWorkload, handoversOf, predecessorsOf } from './volume-handover.ts';
 import { cleanUp } from '../../client/waiting.ts';
 import { waitOptionally } from './optional-wait.ts';
 import { pausedWorkload } from './release-gate.ts';
-import type { Rollout, Tracked } from './rollout-state.ts';
-import { readVersions } from './versions.ts';
+import type { Rollout, RunningRollout, Tracked } from './rollout-state.ts';
 
 const ROLLBACK_TIMEOUT_MS = 60_000;
 
@@ -22,9 +21,8 @@ type Restored = Pick<AppService, 'key' | 'workload'>;
  * then no state to return to.
  */
 function lastGood(
-  { plan }: Rollout,
+  { plan, recorded }: RunningRollout,
   { name, workload }: AppService,
-  recorded: readonly AppService[],
 ): AppService | undefined {
   const good = recorded.find(
     (service) => service.name === name && idOf(service.workload) === idOf(workload),
@@ -44,7 +42,7 @@ function keepsNewVersion({ name, workload }: AppService, tracked: Tracked): bool
 }
 
 /** Restores what ran before, and returns the restored services. */
-async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly Restored[]> {
+async function rollBack(rollout: RunningRollout, tracked: Tracked): Promise<readonly Restored[]> {
   const { objects, app, plan } = rollout;
   const restored: Restored[] = [];
   const successions = app.services
@@ -66,14 +64,13 @@ async function rollBack(rollout: Rollout, tracked: Tracked): Promise<readonly Re
       await cleanUp(objects.client, end, ROLLBACK_TIMEOUT_MS).catch(() => final.add(idOf(from)));
     }
   }
-  const recorded = (await readVersions(objects)).at(-1)?.services ?? [];
   for (const service of app.services.toReversed()) {
     const { name, workload, prerequisites } = service;
     const own = tracked.get(name);
     const state = own?.progress.state;
     if (keepsNewVersion(service, tracked) || final.has(idOf(workload))) continue;
     if (own !== undefined) own.isGated = false;
-    const good = lastGood(rollout, service, recorded);
+    const good = lastGood(rollout, service);
     if (good !== undefined) {
       for (const object of [...good.prerequisites.filter((one) => !isUpload(one)), good.workload])
         await objects.apply(object);
@@ -125,7 +122,7 @@ async function rollbackText(rollout: Rollout, restored: readonly Restored[]): Pr
 
 /** Does what the failed service's `failure_action` asks for, and returns the sentences that say so. */
 export async function handleFailure(
-  rollout: Rollout,
+  rollout: RunningRollout,
   tracked: Tracked,
   service: AppService,
 ): Promise<string> {

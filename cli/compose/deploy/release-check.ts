@@ -12,7 +12,14 @@ import { revisionOf, writesData } from '../translate/pod-template.ts';
 import { idOf } from '../translate/translate.ts';
 import { isChanged, serviceNameOf, type Plan } from './plan.ts';
 import type { ProjectObjects } from './project-objects.ts';
-import { comparisonText, CONCLUSIVE_RESPONSES, verdictOf } from './release-verdict.ts';
+import {
+  comparisonText,
+  CONCLUSIVE_RESPONSES,
+  verdictOf,
+  type Comparison,
+  type Sample,
+  type Verdict,
+} from './release-verdict.ts';
 import { createResponseCounts, type ResponseCounts, type Source } from './response-counts.ts';
 
 /** How long the old pods stay beyond `monitor` without a verdict. */
@@ -30,6 +37,9 @@ const LAST_TESTS = { count: 40, timeoutMs: 700 } as const;
 /** A program may fail requests while it starts. It gets time if that harms no visitor, or if it cannot be rolled back. */
 const WARM_UP_MS = { withoutVisitors: 5_000, withVolume: 30_000 } as const;
 
+/** Stands for an old version that is gone. */
+const FLAWLESS: Sample = { responses: CONCLUSIVE_RESPONSES, failures: 0 };
+
 const SOURCES: Readonly<Record<Source, string>> = {
   visitors: "visitors' requests",
   tests: 'test requests',
@@ -39,7 +49,13 @@ export type CheckState =
   | { readonly type: 'checking' }
   /** `text` says what was checked. */
   | { readonly type: 'passed'; readonly text: string; readonly isDoubtful: boolean }
-  | { readonly type: 'failed'; readonly reason: string; readonly hasServed: boolean };
+  | {
+      readonly type: 'failed';
+      readonly reason: string;
+      readonly hasServed: boolean;
+      /** The old version was gone, and may have been no better. */
+      readonly isUncompared?: boolean;
+    };
 
 export interface ReleaseCheck {
   /** The workload to apply until the check has passed. Undefined if the old pods cannot or need not stay. */
@@ -87,6 +103,7 @@ function createResponseCheck(
   objects: ProjectObjects,
   service: AppService,
   counts: ResponseCounts,
+  isUncompared: boolean,
 ): (pods: readonly Pod[], elapsedMs: number) => Promise<CheckState> {
   const newPods = new Set<string>();
   let testRounds = 0;
@@ -120,20 +137,22 @@ function createResponseCheck(
     const isLast = elapsedMs - fromMs >= DOUBT_TIMEOUT_MS;
     const visitors = counts.compare('visitors', newPods);
     const tests = counts.compare('tests', newPods);
-    const ofVisitors = verdictOf(visitors, isLast);
+    const judge = ({ old, next }: Comparison, isFinal: boolean): Verdict =>
+      verdictOf({ old: isUncompared ? FLAWLESS : old, next }, isFinal);
+    const ofVisitors = judge(visitors, isLast);
     const isSilent = testRounds > 0 && tests.next.responses === 0 && tests.old.responses > 0;
     const mustRecover =
       fromMs > 0 && visitors.next.responses + tests.next.responses < CONCLUSIVE_RESPONSES;
     const isUnproven = isSilent || mustRecover;
     const ofTests =
-      isUnproven && verdictOf(tests) === 'good' ? 'doubtful' : verdictOf(tests, isLast);
+      isUnproven && judge(tests, false) === 'good' ? 'doubtful' : judge(tests, isLast);
     const hasTraffic = visitors.old.responses + visitors.next.responses > 0;
     const worse = ofVisitors === 'worse' ? 'visitors' : ofTests === 'worse' ? 'tests' : undefined;
     if (worse !== undefined) {
       const harmless = visitors.next.failures === 0 ? WARM_UP_MS.withoutVisitors : 0;
       if (elapsedMs >= (writesData(service.workload) ? WARM_UP_MS.withVolume : harmless)) {
         const reason = `${textOf(worse)}. If it was still starting, give it a \`healthcheck\``;
-        return { type: 'failed', reason, hasServed: true };
+        return { type: 'failed', reason, hasServed: true, isUncompared };
       }
       fromMs = elapsedMs;
       for (const source of ['visitors', 'tests'] as const) counts.forget(source, newPods);
@@ -178,18 +197,25 @@ async function startCounting(
   return counts;
 }
 
-/** Call this before the workload is applied. Undefined if there is no earlier version, or nothing to check. */
+/**
+ * Call this before the workload is applied. Undefined if there is no earlier version, or nothing to check. `recorded` is
+ * the service in the project's last version: if that differs, an unfinished deployment has left this one unchecked.
+ */
 export async function prepareReleaseCheck(
   { objects, plan }: { readonly objects: ProjectObjects; readonly plan: Plan },
   service: AppService,
+  recorded: AppService | undefined,
 ): Promise<ReleaseCheck | undefined> {
   const { workload, name, update: { monitorMs = 0 } = {} } = service;
   const before = plan.live.get(idOf(workload));
   const isRouted = [...plan.live.values()].some(
     (one) => one.kind === 'Ingress' && serviceNameOf(one) === name,
   );
+  const isUnchecked =
+    recorded !== undefined && revisionOf(recorded.workload) !== revisionOf(workload);
+  const isApplied = !isChanged(plan, workload);
   const isUpdate =
-    before !== undefined && isChanged(plan, workload) && workload.spec?.replicas !== 0;
+    before !== undefined && (!isApplied || isUnchecked) && workload.spec?.replicas !== 0;
   if (
     !isUpdate ||
     !['Deployment', 'DaemonSet'].includes(workload.kind) ||
@@ -197,10 +223,13 @@ export async function prepareReleaseCheck(
   )
     return undefined;
   const [old] = await oldPodsOf(objects, service);
-  if (old === undefined && revisionOf(before) === revisionOf(workload)) return undefined;
+  const isUncompared = old === undefined && revisionOf(before) === revisionOf(workload);
+  if (isUncompared && !isUnchecked) return undefined;
   // The old pods may just be restarting with their database.
   const hasServed =
-    old !== undefined || (before.status?.readyReplicas ?? before.status?.numberReady ?? 0) > 0;
+    old !== undefined ||
+    isUncompared ||
+    (before.status?.readyReplicas ?? before.status?.numberReady ?? 0) > 0;
   if (!hasServed && monitorMs === 0) return undefined;
   const { strategy, updateStrategy } = workload.spec!;
   const stopsFirst = strategy?.type === 'Recreate';
@@ -210,14 +239,16 @@ export async function prepareReleaseCheck(
       ? await startCounting(objects, service, surges ? undefined : old)
       : undefined;
   const checkResponses =
-    typeof counts === 'object' ? createResponseCheck(objects, service, counts) : undefined;
+    typeof counts === 'object'
+      ? createResponseCheck(objects, service, counts, isUncompared)
+      : undefined;
   const monitor = createMonitor();
   const monitorSeconds = Math.ceil(monitorMs / 1_000);
   const minReadySeconds = GATE_SECONDS + monitorSeconds;
   let startMs: number | undefined;
   return {
     gated:
-      stopsFirst || (checkResponses === undefined && monitorMs === 0)
+      stopsFirst || isApplied || isUncompared || (checkResponses === undefined && monitorMs === 0)
         ? undefined
         : { ...workload, spec: { ...workload.spec, minReadySeconds } },
     advance: async (pods, areDependenciesReady) => {

@@ -37,6 +37,7 @@ export async function advanceCheck(
   const state = await check.advance(pods, areDependenciesReady);
   if (state.type === 'failed' && service.update?.failureAction !== 'continue') {
     own.hasServed ||= state.hasServed;
+    own.isUncompared = state.isUncompared === true;
     own.progress = { state: 'failed', reason: state.reason };
     return;
   }

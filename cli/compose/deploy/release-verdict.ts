@@ -54,8 +54,10 @@ export function chanceOf({ old, next }: Comparison): number {
   return sum;
 }
 
+export type Verdict = 'good' | 'doubtful' | 'worse';
+
 /** `doubtful` needs more responses. With `isLast`, none will come. */
-export function verdictOf(comparison: Comparison, isLast = false): 'good' | 'doubtful' | 'worse' {
+export function verdictOf(comparison: Comparison, isLast = false): Verdict {
   const { old, next } = comparison;
   const before = shareOf(old);
   const now = shareOf(next);

@@ -1,6 +1,6 @@
 // What the steps of a rollout share.
 
-import type { Application } from '../translate/context.ts';
+import type { Application, AppService } from '../translate/context.ts';
 import type { Plan } from './plan.ts';
 import type { Progress } from './progress.ts';
 import type { ReleaseCheck } from './release-check.ts';
@@ -14,6 +14,11 @@ export interface Rollout extends ProjectContext {
   readonly timeoutMs: number;
 }
 
+export interface RunningRollout extends Rollout {
+  /** The services of the project's last version. */
+  readonly recorded: readonly AppService[];
+}
+
 export interface TrackedService {
   progress: Progress;
   milestone: string;
@@ -23,6 +28,8 @@ export interface TrackedService {
   isGated?: boolean;
   /** Whether the new version has been ready, although its check may have failed since. */
   hasServed?: boolean;
+  /** Whether the check has failed without an old version to compare with. */
+  isUncompared?: boolean;
   /** What the check has found, once it has passed. */
   checked?: string;
 }

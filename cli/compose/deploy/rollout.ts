@@ -37,7 +37,14 @@ import { reportingHeldRequests } from '../../network/held-requests.ts';
 import { handleFailure } from './failed-rollout.ts';
 import { prepareReleaseCheck } from './release-check.ts';
 import { advanceCheck, openGates } from './release-gate.ts';
-import { isOptional, type Rollout, type Tracked, type TrackedService } from './rollout-state.ts';
+import {
+  isOptional,
+  type Rollout,
+  type Tracked,
+  type TrackedService,
+  type RunningRollout,
+} from './rollout-state.ts';
+import { withoutStrayVariables } from './reruns.ts';
 
 /** After this long, a wait for a task that may never end says so. */
 const QUIET_WAIT_MS = 30_000;
@@ -53,11 +60,14 @@ function mayStart({ dependencies }: AppService, tracked: Tracked): boolean {
   });
 }
 
+const recordedOf = ({ recorded }: RunningRollout, { name }: AppService): AppService | undefined =>
+  recorded.find((one) => one.name === name);
+
 const newPodsOf = ({ objects }: Rollout, { name, workload }: AppService): Promise<readonly Pod[]> =>
   objects.list<Pod>('Pod', { [SERVICE_LABEL]: name, [REVISION_LABEL]: revisionOf(workload) });
 
 async function start(
-  rollout: Rollout,
+  rollout: RunningRollout,
   service: AppService,
   own: TrackedService,
   signal: AbortSignal,
@@ -78,7 +88,10 @@ async function start(
       await objects.remove({ kind: 'Pod', metadata: { name: pod.metadata!.name! } });
   }
   if (isNewJob) return void (await objects.apply(service.workload));
-  own.check = await prepareReleaseCheck(rollout, service);
+  const containers = withoutStrayVariables(service, plan.live);
+  if (containers !== undefined)
+    await objects.patch(before!, { spec: { template: { spec: { containers } } } });
+  own.check = await prepareReleaseCheck(rollout, service, recordedOf(rollout, service));
   await applyChanged(rollout, [own.check?.gated ?? service.workload]);
   own.isGated = own.check?.gated !== undefined;
   if (isRerun) {
@@ -132,22 +145,24 @@ async function observe(rollout: Rollout, service: AppService, tracked: Tracked):
 interface Failure {
   readonly service: AppService;
   readonly reason: string;
-  /** The deployment has not caused it, and has finished all other services. */
-  readonly isEarlier?: true;
+  /** If the deployment has not caused it, and has finished all other services: the sentences that say so. */
+  readonly earlier?: string;
 }
 
+const WAS_DOWN = ' It is unchanged, and was down before. The other services are deployed.';
+const WAS_UNCHECKED =
+  ' An unfinished deployment has left this version, and the old one is gone, so nothing was rolled back. Deploy a fix, or run `skein compose rollback`. To keep it, set `deploy.update_config.failure_action: continue`.';
+
 /** Whether the service was down before, in a version that has worked, and no other service needs it. */
-async function hasFailedBefore(
-  { objects, app, plan }: Rollout,
-  service: AppService,
-): Promise<boolean> {
+function hasFailedBefore(rollout: RunningRollout, service: AppService): boolean {
+  const { app, plan } = rollout;
   const { name, workload } = service;
   const live = plan.live.get(idOf(workload));
   const isNeeded = app.services.some(({ dependencies }) =>
     dependencies.some((one) => one.name === name),
   );
   if (live === undefined || live.kind === 'Job' || isComplete(live) || isNeeded) return false;
-  const recorded = (await readVersions(objects)).at(-1)?.services.find((one) => one.name === name);
+  const recorded = recordedOf(rollout, service);
   return (
     !isChanged(plan, workload) &&
     recorded !== undefined &&
@@ -163,7 +178,7 @@ type RolloutState =
 
 /** Starts each service once its dependencies allow it. Returns when all are ready, or at the first failure. */
 async function runServices(
-  rollout: Rollout,
+  rollout: RunningRollout,
   tracked: Tracked,
   signal: AbortSignal,
 ): Promise<Failure | undefined> {
@@ -201,7 +216,7 @@ async function runServices(
       }
       await observe(rollout, service, tracked);
       if (service.guess !== undefined) await checkGuess(service);
-      const { progress } = tracked.get(service.name)!;
+      const { progress, isUncompared } = tracked.get(service.name)!;
       if (progress.state === 'failed') {
         const reason =
           progress.isOverdue && service.guess
@@ -209,8 +224,9 @@ async function runServices(
             : progress.reason;
         if (isOptional(app, service.name))
           terminal.err(`Warning: going on without ${service.key}: ${reason}.\n`);
-        else if (await hasFailedBefore(rollout, service))
-          earlier ??= { service, reason, isEarlier: true };
+        else if (isUncompared === true) earlier ??= { service, reason, earlier: WAS_UNCHECKED };
+        else if (hasFailedBefore(rollout, service))
+          earlier ??= { service, reason, earlier: WAS_DOWN };
         else return { type: 'failed', failure: { service, reason } };
       }
       if (progress.state === 'failed' || progress.state === 'ready')
@@ -247,8 +263,8 @@ async function runServices(
     const reason = isRunningTask
       ? `it has not exited ${late}. If it is meant to keep running, set x-skein.job: false`
       : `it is not ready ${late}`;
-    const areEarlier = await Promise.all(waiting.map((one) => hasFailedBefore(rollout, one)));
-    return { service, reason, ...(areEarlier.every(Boolean) && { isEarlier: true }) };
+    const wereDown = waiting.every((one) => hasFailedBefore(rollout, one));
+    return { service, reason, ...(wereDown && { earlier: WAS_DOWN }) };
   }
 }
 
@@ -256,7 +272,9 @@ async function runServices(
 async function diagnosisOf({ objects }: Rollout, { workload }: AppService): Promise<string> {
   const query = { about: idOf(workload), starting: 'true' };
   const findings = await listFindings(objects.client, objects.namespace, query).catch(() => []);
+  // The failures of a Service's requests are in the result of the check, and may be those of an earlier fault.
   return findings
+    .filter(({ status }) => status.subject.kind !== 'Service')
     .map(({ metadata, status }) => {
       // The next deployment would undo a change to the objects, and the rollback renumbers their revisions.
       const remedies = status.remedies.filter(
@@ -289,7 +307,7 @@ async function prepare(rollout: Rollout, signal: AbortSignal): Promise<void> {
 }
 
 async function replaceServices(
-  rollout: Rollout,
+  rollout: RunningRollout,
   tracked: Tracked,
   signal: AbortSignal,
 ): Promise<void> {
@@ -310,18 +328,16 @@ async function replaceServices(
     });
   }
   const failure = await runServices(rollout, tracked, signal);
-  if (failure === undefined || failure.isEarlier === true)
+  if (failure === undefined || failure.earlier !== undefined)
     await applyChanged(
       rollout,
       routesInSafeOrder(app).filter((route) => !tightening.includes(route)),
     );
   if (failure === undefined) return;
-  const { service, reason, isEarlier } = failure;
+  const { service, reason, earlier } = failure;
   terminal.err(await diagnosisOf(rollout, service));
-  const outcome = isEarlier
-    ? ' It is unchanged, and was down before. The other services are deployed.'
-    : await handleFailure(rollout, tracked, service);
-  const urls = isEarlier ? [] : tightening.flatMap(urlsOfIngress);
+  const outcome = earlier ?? (await handleFailure(rollout, tracked, service));
+  const urls = earlier === undefined ? tightening.flatMap(urlsOfIngress) : [];
   const kept = urls.length === 0 ? '' : ` The new protection of ${urls.join(', ')} stays.`;
   throw refused(`${service.key} failed: ${reason}.${outcome}${kept}`);
 }
@@ -344,12 +360,13 @@ export async function rollOut(rollout: Rollout): Promise<Readonly<Record<string,
   const { client } = objects;
   // Each phase has the whole timeout: the copy of a large folder must not use up the services' time.
   await withDeadline(client, terminal.interrupted, timeoutMs, (signal) => prepare(rollout, signal));
+  const recorded = (await readVersions(objects)).at(-1)?.services ?? [];
   const tracked: Tracked = new Map();
   const monitorMs = app.services.reduce((sum, { update }) => sum + (update?.monitorMs ?? 0), 0);
   const replace = async (): Promise<void> => {
     try {
       await withDeadline(client, terminal.interrupted, timeoutMs + monitorMs, (signal) =>
-        replaceServices(rollout, tracked, signal),
+        replaceServices({ ...rollout, recorded }, tracked, signal),
       );
     } finally {
       await openGates(rollout, tracked);

@@ -23,6 +23,8 @@ interface Scenario {
   /** Only visitors' requests fail, as when the first page works. */
   readonly passesTests?: boolean;
   readonly exitsAfterMs?: number;
+  /** An interrupted deployment has applied the new version, and the old pods are gone. */
+  readonly isUnfinished?: boolean;
   /** Further keys of the service. */
   readonly keys?: string;
 }
@@ -45,7 +47,10 @@ function checkerOf(
     `services: { web: { image: a, x-skein: { host: a.org, port: 80 }, ${keys} } }`,
   ).services;
   const live = new Map(objectsOfService(service!).map((object) => [idOf(object), object]));
-  const plan: Plan = { live, outcomes: new Map(), obsolete: [], retainedClaims: [] };
+  const { isUnfinished = false } = scenario;
+  const outcomes = new Map(isUnfinished ? [[idOf(service!.workload), 'unchanged' as const]] : []);
+  const plan: Plan = { live, outcomes, obsolete: [], retainedClaims: [] };
+  const [recorded] = translate('services: { web: { image: earlier } }').services;
   return async (seed) => {
     const random = createSeededRandom(`release ${seed}`);
     let nowMs = -1_000;
@@ -83,13 +88,13 @@ function checkerOf(
     const objects = {
       client,
       namespace: 'shop',
-      list: async () => [podOf('old', 'earlier')],
+      list: async () => (isUnfinished ? [] : [podOf('old', 'earlier')]),
     } as unknown as ProjectObjects;
-    const check = (await prepareReleaseCheck({ objects, plan }, service!))!;
+    const check = (await prepareReleaseCheck({ objects, plan }, service!, recorded))!;
     for (; ; nowMs += TICK_MS) {
       for (let sent = 0; sent < (perSecond * TICK_MS) / 1_000; sent++) {
-        const pod =
-          nowMs > 0 && counters.old.responses % 2 === counters.new.responses % 2 ? 'new' : 'old';
+        const isNewsTurn = nowMs > 0 && counters.old.responses % 2 === counters.new.responses % 2;
+        const pod = isUnfinished || isNewsTurn ? 'new' : 'old';
         counters[pod].responses++;
         counters[pod].failures += Number(fails(pod));
       }
@@ -160,6 +165,20 @@ describe('the check of a release, for 200 seeds', () => {
       (await outcomesOf({ next: startsIn(20_000), keys: 'volumes: [/data]' })).failed,
       0,
     );
+  });
+
+  it('does not wait for `monitor` with a version that fails its requests', async () => {
+    const keys = 'deploy: { update_config: { monitor: 20s } }';
+    const { failed, slowestMs } = await outcomesOf({ next: () => 1, keys });
+    assert.ok(failed === 200 && slowestMs <= 1_000, `${failed} within ${slowestMs} ms`);
+  });
+
+  it('judges the version that an interrupted deployment has left', async () => {
+    for (const perSecond of [0, 20]) {
+      const left = { isUnfinished: true, perSecond };
+      assert.equal((await outcomesOf({ ...left, next: () => 1 })).failed, 200);
+      assert.equal((await outcomesOf(left)).failed, 0);
+    }
   });
 
   it('notices an exit after 10 s only with `monitor`', async () => {

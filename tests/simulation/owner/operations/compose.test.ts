@@ -82,6 +82,56 @@ describe('a Compose project on simulated machines', () => {
       await database.expectWriting();
     }));
 
+  it('gets the variables of its file back, however they were changed in the cluster', () =>
+    runOnSite({ aws: 1 }, async ({ skein, write, world }) => {
+      const service = { image: 'registry.test/db:1', restart: 'always' };
+      const services = { web: { ...service, environment: { GREETING: 'hello' } }, bare: service };
+      write('compose.yaml', JSON.stringify({ name: 'shop', services }));
+      await skein('deploy');
+      const sourcesOf = (name: string): Promise<string> =>
+        skein(
+          `get pods -l app=${name} -o jsonpath={.items[*].spec.containers[0].envFrom[*].secretRef.name}`,
+        );
+      const original = await sourcesOf('web');
+      const redeploy = async (plan: RegExp): Promise<void> => {
+        await world.sleep(60);
+        const before = await skein(POD_NAMES);
+        assert.match(await skein('deploy'), plan);
+        await world.sleep(60);
+        assert.notEqual(await skein(POD_NAMES), before);
+        assert.deepEqual([await sourcesOf('web'), await sourcesOf('bare')], [original, '']);
+        assert.equal(
+          await skein(`get secret ${original} -o jsonpath={.data.GREETING}`),
+          btoa('hello'),
+        );
+        assert.match(await skein('deploy'), /no changes/);
+      };
+
+      await world.sleep(10);
+      await skein(`patch secret ${original} -p {"stringData":{"GREETING":"broken"}}`);
+      await skein('rollout restart deploy/web');
+      await redeploy(/update +web/);
+
+      // As the dashboard changes them.
+      for (const name of ['web', 'bare']) {
+        await skein(`create secret generic ${name}-env-0123456789 --from-literal GREETING=broken`);
+        const containers = [{ name, envFrom: [{ secretRef: { name: `${name}-env-0123456789` } }] }];
+        await skein(
+          `patch deployment ${name} -p ${JSON.stringify({ spec: { template: { spec: { containers } } } })}`,
+        );
+      }
+      await redeploy(/update +web[^]*restart +bare|restart +bare[^]*update +web/);
+      assert.match(await skein('get changes'), /deployment\/web +variable GREETING/);
+
+      // Only a variable of the file is taken back.
+      const env = ['GREETING', 'TRACE'].map((name) => ({ name, value: 'on' }));
+      const overriding = { spec: { template: { spec: { containers: [{ name: 'web', env }] } } } };
+      await skein(`patch deploy web -p ${JSON.stringify(overriding)}`);
+      await redeploy(/restart +web/);
+      const names = 'get deploy web -o jsonpath={.spec.template.spec.containers[0].env[*].name}';
+      assert.equal(await skein(names), 'TRACE');
+    }));
+
   it('is completed by a second deployment after Ctrl-C, while a machine is down', () =>
     runOnSite({ aws: 3 }, async ({ skein, skeinFails, machines, member, database, world }) => {
       assert.match(await skeinFails('deploy', { interruptAfterMs: 150 }), /Interrupted/);
