@@ -116,20 +116,21 @@ describe('the catalogue of faults', function () {
   });
 
   describe('in the dashboard', () => {
+    const urlOf = (fault: Fault): string =>
+      `${cluster.server}/ui/#/about/${subjectOf(fault).replace('/', `/${fault.name}/`)}`;
     let texts: readonly string[];
     before(async () => {
-      texts = await cluster.pages(
-        FAULTS.map(
-          (fault) =>
-            `${cluster.server}/ui/#/about/${subjectOf(fault).replace('/', `/${fault.name}/`)}`,
-        ),
-      );
+      texts = await cluster.pages(FAULTS.map(urlOf));
     });
     for (const [at, fault] of FAULTS.entries()) {
       it(fault.name, async () => {
         assert.match(texts[at]!, saysOnPage(fault));
-        assert.match(texts[at]!, new RegExp((await cluster.found(fault)).impact, 'i'));
         assert.doesNotMatch(texts[at]!, /, healthy/);
+        const agrees = async (text: string): Promise<boolean> =>
+          new RegExp((await cluster.found(fault)).impact, 'i').test(text);
+        // The verdict may have changed since the page was read, as when an evicted pod has been replaced.
+        if (!(await agrees(texts[at]!)))
+          await eventually(async () => agrees((await cluster.pages([urlOf(fault)]))[0]!), Boolean);
       });
     }
   });
