@@ -22,6 +22,8 @@ export interface WaitOptions<T> {
   readonly initial?: T;
   /** Lines for standard error about a value that is not final yet. Each line is printed once. */
   readonly progress?: (value: T, waitedMs: number) => readonly (string | undefined)[];
+  /** Called whenever the value is not final yet. */
+  readonly beforePause?: () => void;
   /** The command itself restarts peers and pods, such as a webhook's, so any server error may last until the deadline. */
   readonly expectsRestarts?: boolean;
 }
@@ -69,6 +71,7 @@ export async function waitFor<T>(
     } else if (expectsRestarts) {
       if (isLate) throw refused(`Timed out: ${asFailure(outcome.outage).message}`);
     } else if (isLate || nowMs - respondedMs > WAIT_OUTAGE_TIMEOUT_MS) throw outcome.outage;
+    options.beforePause?.();
     await delay(clock, intervalMs, interrupted);
     outcome = await attempt(read, expectsRestarts);
   }

@@ -11,9 +11,12 @@ import { createGunzip } from 'node:zlib';
 import { extract } from 'tar-fs';
 import { refused } from '../shell/failure.ts';
 
-export interface ArchivedBlob {
+export interface BlobDescriptor {
   readonly digest: string;
   readonly sizeBytes: number;
+}
+
+export interface ArchivedBlob extends BlobDescriptor {
   /** The path of the blob's file, or the blob's bytes if this program generated it. */
   readonly content: string | Buffer;
 }
@@ -145,7 +148,7 @@ async function madeOf(directory: string, saved: SavedImage): Promise<ArchivedIma
   return { names: saved.RepoTags ?? [], digest: manifest.digest, blobs };
 }
 
-const described = ({ digest, sizeBytes }: ArchivedBlob, mediaType: string): Descriptor => ({
+const described = ({ digest, sizeBytes }: BlobDescriptor, mediaType: string): Descriptor => ({
   mediaType,
   digest,
   size: sizeBytes,
@@ -159,12 +162,13 @@ export function blobOf(content: Buffer): ArchivedBlob {
 const documentOf = (type: string, fields: object): ArchivedBlob =>
   blobOf(Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: `${OCI}.${type}`, ...fields })));
 
-/** An OCI manifest. The layers must be files. */
+/** An OCI manifest. A layer is a file, or else taken to be uncompressed. */
 export async function createManifest(
   config: ArchivedBlob,
-  layers: readonly ArchivedBlob[],
+  layers: readonly (BlobDescriptor & Partial<ArchivedBlob>)[],
 ): Promise<ArchivedBlob> {
-  const layerType = async ({ content }: ArchivedBlob): Promise<string> => {
+  const layerType = async ({ content }: Partial<ArchivedBlob>): Promise<string> => {
+    if (content === undefined) return `${OCI}.layer.v1.tar`;
     if (await startsWith(content as string, ZSTD)) return `${OCI}.layer.v1.tar+zstd`;
     return `${OCI}.layer.v1.tar${(await isGzipped(content as string)) ? '+gzip' : ''}`;
   };
@@ -200,7 +204,7 @@ async function startsWith(path: string, magic: Buffer): Promise<boolean> {
   return false;
 }
 
-const isGzipped = (path: string): Promise<boolean> => startsWith(path, GZIP);
+export const isGzipped = (path: string): Promise<boolean> => startsWith(path, GZIP);
 
 /** Unpacks a tar file, which may be gzipped. */
 export async function unpackArchive(

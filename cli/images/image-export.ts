@@ -1,9 +1,16 @@
-// Exports a built image from its builder's storage into files, without compressing or hashing its layers.
+// Exports a built image from its builder's storage into files: all its layers, or only the new ones.
 
-import { readFileSync, rmSync, statSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 
-import { blobOf, unpackArchive, type ArchivedBlob, type SavedImage } from './image-archive.ts';
+import {
+  blobOf,
+  unpackArchive,
+  type ArchivedBlob,
+  type BlobDescriptor,
+  type SavedImage,
+} from './image-archive.ts';
+import { receiveBlobs } from './layer-receiver.ts';
 
 /** Without the buildx plugin, Docker has BuildKit built in before release 23, and only its legacy builder since. */
 export type BuildBackend = 'buildx' | 'docker-buildkit' | 'docker-legacy' | 'podman' | 'buildah';
@@ -11,7 +18,8 @@ export type BuildBackend = 'buildx' | 'docker-buildkit' | 'docker-legacy' | 'pod
 export interface ExportedImage {
   /** Its content is in memory. */
   readonly config: ArchivedBlob;
-  readonly layers: readonly ArchivedBlob[];
+  /** A layer without content was not exported. */
+  readonly layers: readonly (ArchivedBlob | BlobDescriptor)[];
 }
 
 /** Runs the builder with these arguments. Throws if it fails. */
@@ -46,6 +54,30 @@ export async function exportToDirectory(
     config: readConfig(pathOf(config.digest)),
     layers: (layers ?? []).map(({ digest }) => fileBlob(digest, pathOf(digest))),
   };
+}
+
+/** For Podman and Buildah. `imageId` is the digest of the configuration. Undefined if the push lacks a part of the image. */
+export async function exportNewLayers(
+  run: RunBuilder,
+  { name, imageId }: { readonly name: string; readonly imageId: string },
+  known: readonly BlobDescriptor[],
+  directory: string,
+): Promise<ExportedImage | undefined> {
+  mkdirSync(directory);
+  const flags = ['--quiet', '--tls-verify=false', '--format=v2s2'];
+  const otherBlobs = known.filter(({ digest }) => digest !== imageId);
+  const received = await receiveBlobs(directory, otherBlobs, (repository) =>
+    run(['push', ...flags, name, `docker://${repository}`]),
+  );
+  const configFile = received.find(({ digest }) => digest === imageId)?.content;
+  if (typeof configFile !== 'string') return undefined;
+  const { rootfs } = readJson(configFile) as { rootfs: { diff_ids: readonly string[] | null } };
+  const layers = (rootfs.diff_ids ?? []).map((id) =>
+    [...received, ...known].find(({ digest }) => digest === id),
+  );
+  return layers.every((layer) => layer !== undefined)
+    ? { config: readConfig(configFile), layers }
+    : undefined;
 }
 
 /** For Docker. Only `manifest.json` is read: it is in the archives of all releases, and has no attestations. */

@@ -8,22 +8,43 @@ import { gzip } from 'node:zlib';
 import { namespaceOfImage, type BlobStatus, type ReplicaStatus } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { CommandFailure } from '../shell/failure.ts';
-import { throwIfInterrupted, type ArchivedBlob, type ArchivedImage } from './image-archive.ts';
+import { throwIfInterrupted, type ArchivedBlob, type BlobDescriptor } from './image-archive.ts';
 import { imagesOfNamespace, withImageResource, type ImageResource } from './image-resource.ts';
 import { waitFor } from '../client/waiting.ts';
+import { mapConcurrently } from '../../runtime/index.ts';
+import type { Screen } from '../output/live-lines.ts';
+import { startProgressBar } from '../output/progress-bar.ts';
 
 /** In base64, a chunk is still within the API's limit for a body. */
 const CHUNK_BYTES = 2 << 20;
 const REPLICATION_TIMEOUT_MS = 120_000;
 const REPLICATION_RETRY_MS = 100;
 const BAD_REQUEST = 400;
+const QUERIES_LIMIT = 8;
+const TRANSFERS_LIMIT = 4;
 
-interface UploadedBlob extends Omit<ArchivedBlob, 'content'> {
+interface UploadedBlob extends BlobDescriptor {
   /** A function yields the whole blob. */
   readonly content: ArchivedBlob['content'] | (() => AsyncIterable<Uint8Array>);
 }
 
-type UploadedImage = Pick<ArchivedImage, 'digest'> & { readonly blobs: readonly UploadedBlob[] };
+interface UploadedImage {
+  readonly digest: string;
+  readonly blobs: readonly UploadedBlob[];
+  /** Further blobs of the image, which the cluster is expected to have. */
+  readonly omitted?: readonly BlobDescriptor[];
+}
+
+interface Progress {
+  readonly screen: Screen;
+  readonly label: string;
+}
+
+interface Transfer {
+  readonly images: ImageResource;
+  readonly isCurrentPeer: boolean;
+  readonly interrupted: AbortSignal;
+}
 
 async function* chunksFrom(
   content: UploadedBlob['content'],
@@ -64,26 +85,57 @@ async function encode(bytes: Buffer, mayCompress: boolean): Promise<object> {
     : { data: bytes.toString('base64') };
 }
 
-/** Resumes where an earlier attempt ended. Returns whether any bytes were sent. */
-async function sendBlob(
-  images: ImageResource,
-  { digest, sizeBytes, content }: UploadedBlob,
-  isCurrentPeer: boolean,
-  interrupted: AbortSignal,
-): Promise<boolean> {
-  const put = (offset: number, fields: object): Promise<BlobStatus> => {
-    throwIfInterrupted(interrupted);
-    return images.create({ piece: { digest, sizeBytes, offset, ...fields } });
+function sendPiece(
+  { images, interrupted }: Transfer,
+  { digest, sizeBytes }: BlobDescriptor,
+  fields: object,
+): Promise<BlobStatus> {
+  throwIfInterrupted(interrupted);
+  return images.create({ piece: { digest, sizeBytes, ...fields } });
+}
+
+/** How much of the blob the peer has, from an earlier attempt or from other peers. */
+async function storedBytes(transfer: Transfer, blob: BlobDescriptor): Promise<number> {
+  const query = { offset: 0, data: '', ...(transfer.isCurrentPeer && { fetch: true }) };
+  let status = await sendPiece(transfer, blob, query);
+  while (status.isFetching === true) status = await sendPiece(transfer, blob, query);
+  return status.hereBytes;
+}
+
+/** Returns the digests of the blobs of which bytes were sent. Sends nothing if the cluster lacks an omitted blob. */
+async function sendBlobs(
+  transfer: Transfer,
+  { blobs, omitted = [] }: UploadedImage,
+  progress: Progress | undefined,
+): Promise<readonly string[] | undefined> {
+  const all = [...blobs, ...omitted];
+  const starts = await mapConcurrently(all, QUERIES_LIMIT, (blob) => storedBytes(transfer, blob));
+  if (omitted.some(({ sizeBytes }, index) => starts[blobs.length + index]! < sizeBytes))
+    return undefined;
+  const due = blobs
+    .map((blob, index) => ({ ...blob, start: starts[index]! }))
+    // An archive may list a blob twice.
+    .filter(({ digest }, index) => blobs.findIndex((one) => one.digest === digest) === index)
+    .filter(({ start, sizeBytes }) => start < sizeBytes);
+  const totalBytes = due.reduce((sum, { start, sizeBytes }) => sum + sizeBytes - start, 0);
+  const bar = progress && startProgressBar(progress.screen, progress.label, totalBytes);
+  const failures: unknown[] = [];
+  const send = async (blob: (typeof due)[number]): Promise<void> => {
+    let offset = blob.start;
+    for await (const bytes of chunksFrom(blob.content, blob.start)) {
+      if (failures.length > 0) return;
+      const encoded = await encode(bytes, transfer.isCurrentPeer);
+      offset = (await sendPiece(transfer, blob, { offset, ...encoded })).hereBytes;
+      bar?.advance(bytes.length);
+    }
   };
-  const query = { data: '', ...(isCurrentPeer && { fetch: true }) };
-  let status = await put(0, query);
-  while (status.isFetching === true) status = await put(0, query);
-  const start = status.hereBytes;
-  if (start >= sizeBytes) return false;
-  for await (const bytes of chunksFrom(content, start)) {
-    status = await put(status.hereBytes, await encode(bytes, isCurrentPeer));
-  }
-  return true;
+  // All transfers end before the caller removes their files.
+  await mapConcurrently(due, TRANSFERS_LIMIT, (blob) =>
+    send(blob).catch((error: unknown) => void failures.push(error)),
+  );
+  bar?.end();
+  if (failures.length > 0) throw failures[0];
+  return due.map(({ digest }) => digest);
 }
 
 /** Returns a warning if the image has too few replicas in the end. */
@@ -92,11 +144,13 @@ async function awaitReplicas(
   request: () => Promise<ReplicaStatus | undefined>,
   name: string,
   interrupted: AbortSignal,
+  initial?: ReplicaStatus,
 ): Promise<string | undefined> {
   const status = await waitFor(client, interrupted, request, {
     until: (found) =>
       found === undefined ||
       found.holders.length >= Math.min(found.desiredReplicas, found.availableMachines),
+    initial,
     intervalMs: REPLICATION_RETRY_MS,
     timeoutMs: REPLICATION_TIMEOUT_MS,
   });
@@ -111,30 +165,38 @@ async function awaitReplicas(
     : `${stored} after ${REPLICATION_TIMEOUT_MS / 1_000} s: keep that machine up until skein images lists a second one`;
 }
 
-interface Upload {
+export interface Upload {
   /** The digests of the blobs of which bytes were sent. */
   readonly sent: readonly string[];
   readonly warning?: string;
+  /** The image was not loaded, because the cluster lacks an omitted blob. */
+  readonly isIncomplete?: true;
 }
 
 async function uploadTo(
   client: Client,
   images: ImageResource,
-  { digest, blobs }: UploadedImage,
+  image: UploadedImage,
   name: string,
   interrupted: AbortSignal,
+  progress?: Progress,
 ): Promise<Upload> {
+  const { digest } = image;
   const request = (): Promise<ReplicaStatus | undefined> => requestReplicas(images, name, digest);
   const before = await request();
-  const sent: string[] = [];
   // The name alone proves nothing: a zone that was restored from a backup has the name and no blobs.
-  if (before === undefined || before.holders.length === 0) {
-    for (const blob of blobs) {
-      if (await sendBlob(images, blob, before !== undefined, interrupted)) sent.push(blob.digest);
-    }
-    await images.create({ image: name, digest });
-  }
-  const warning = await awaitReplicas(client, request, name, interrupted);
+  const isStored = before !== undefined && before.holders.length > 0;
+  const transfer = { images, isCurrentPeer: before !== undefined, interrupted };
+  const sent = isStored ? [] : await sendBlobs(transfer, image, progress);
+  if (sent === undefined) return { sent: [], isIncomplete: true };
+  if (!isStored) await images.create({ image: name, digest });
+  const warning = await awaitReplicas(
+    client,
+    request,
+    name,
+    interrupted,
+    isStored ? before : undefined,
+  );
   return { sent, ...(warning !== undefined && { warning }) };
 }
 
@@ -143,14 +205,15 @@ export const uploadImage = (
   image: UploadedImage,
   name: string,
   interrupted: AbortSignal,
+  progress?: Progress,
 ): Promise<Upload> =>
   withImageResource(client, namespaceOfImage(name), (images) =>
-    uploadTo(client, images, image, name, interrupted),
+    uploadTo(client, images, image, name, interrupted, progress),
   );
 
 /** Through its namespace, so that the pods of others cannot use it. */
-export const uploadPrivateImage: typeof uploadImage = (client, image, name, interrupted) =>
-  uploadTo(client, imagesOfNamespace(client, namespaceOfImage(name)!), image, name, interrupted);
+export const uploadPrivateImage: typeof uploadImage = (client, image, name, ...rest) =>
+  uploadTo(client, imagesOfNamespace(client, namespaceOfImage(name)!), image, name, ...rest);
 
 /**
  * The names are fully qualified: `docker.io/library/app:1`. A user who may not list the zone's images gets those of

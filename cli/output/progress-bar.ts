@@ -14,6 +14,32 @@ function progressText(doneBytes: number, totalBytes: number | undefined): string
   return `[${bar}] ${bytesText(done)} of ${bytesText(totalBytes)}`;
 }
 
+export interface ProgressBar {
+  readonly advance: (bytes: number) => void;
+  readonly end: () => void;
+}
+
+export function startProgressBar(
+  terminal: Screen,
+  label: string,
+  totalBytes?: number,
+): ProgressBar {
+  const { isLive, draw } = createLiveLines(terminal);
+  const intervalMs = isLive ? BAR_INTERVAL_MS : LINE_INTERVAL_MS;
+  let dueMs = performance.now() + (isLive ? 0 : intervalMs);
+  let doneBytes = 0;
+  return {
+    advance: (bytes) => {
+      doneBytes += bytes;
+      if (performance.now() < dueMs) return;
+      const text = `${label} ${progressText(doneBytes, totalBytes)}`;
+      draw([text], isLive ? [] : [text]);
+      dueMs = performance.now() + intervalMs;
+    },
+    end: () => draw([]),
+  };
+}
+
 /** Passes the chunks on. */
 export async function* withProgressBar(
   chunks: AsyncIterable<Uint8Array>,
@@ -21,21 +47,13 @@ export async function* withProgressBar(
   label: string,
   totalBytes?: number,
 ): AsyncGenerator<Uint8Array> {
-  const { isLive, draw } = createLiveLines(terminal);
-  const intervalMs = isLive ? BAR_INTERVAL_MS : LINE_INTERVAL_MS;
-  let dueMs = performance.now() + (isLive ? 0 : intervalMs);
-  let doneBytes = 0;
+  const bar = startProgressBar(terminal, label, totalBytes);
   try {
     for await (const chunk of chunks) {
-      doneBytes += chunk.length;
-      if (performance.now() >= dueMs) {
-        const text = `${label} ${progressText(doneBytes, totalBytes)}`;
-        draw([text], isLive ? [] : [text]);
-        dueMs = performance.now() + intervalMs;
-      }
+      bar.advance(chunk.length);
       yield chunk;
     }
   } finally {
-    draw([]);
+    bar.end();
   }
 }

@@ -59,6 +59,7 @@ describe('the command line of a build', () => {
       '--layers',
       '--format=docker',
       '--platform=linux/arm64',
+      '--iidfile=/scratch/image-id',
       '--file=/src/deploy/Dockerfile',
       '--tag=shop-web:latest',
       '--tag=shop:1',

@@ -92,7 +92,7 @@ export function testBuilder(name: string, setup: () => BuilderSetup): void {
       secrets: [{ source: 'token' }],
     };
     const first = await build(section);
-    assert.deepEqual(first.config.Healthcheck, { Test: ['CMD-SHELL', 'true'], Interval: 5e9 });
+    assert.deepEqual(first.config?.Healthcheck, { Test: ['CMD-SHELL', 'true'], Interval: 5e9 });
     for (const { digest, content } of first.blobs) {
       assert.equal(
         blobOf(typeof content === 'string' ? readFileSync(content) : content).digest,
@@ -103,6 +103,13 @@ export function testBuilder(name: string, setup: () => BuilderSetup): void {
     write('app', '2');
     const changed = await build(section);
     assert.equal(changed.layers.filter((layer) => !first.layers.includes(layer)).length, 1);
+
+    const same = await build(section, { earlier: changed.contents });
+    assert.deepEqual([same.digest, same.layers, same.blobs], [changed.digest, changed.layers, []]);
+    const partial = await build(section, { earlier: first.contents });
+    assert.deepEqual([partial.digest, partial.contents], [changed.digest, changed.contents]);
+    // Docker can only save all layers.
+    assert.equal(partial.blobs.length, name === 'docker' ? changed.blobs.length : 3);
   });
 
   it('gives a variable the value of a changed argument, without a RUN after it', async () => {

@@ -274,7 +274,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/node/images/disk-loaded-blobs', 'ageMs > TOUCH_INTERVAL_MS', 'false', 'actors/node/images/image-replicas'],
   ],
   'a built image is unloaded': [
-    ['cli/compose/deploy/removal', '|| foreign.includes(JSON.stringify(image))', '', 'cli/compose/versions'],
+    ['cli/compose/deploy/removal', '&& !foreign.includes(JSON.stringify(image))', '', 'cli/compose/versions'],
   ],
   'a running version of a Compose service is deleted': [
     ['cli/compose/deploy/rollout', 'ending.length > 0 || (before === undefined && runsAlone(service.workload))', 'false', 'cli/compose/successors'],

@@ -4,6 +4,14 @@ import { join, resolve } from 'node:path';
 import type { ComposeBuild, ComposeFile, ComposeFileMount } from '../project.ts';
 import { refused } from '../../shell/failure.ts';
 import type { BuildBackend } from '../../images/image-export.ts';
+import type { BlobDescriptor } from '../../images/image-archive.ts';
+
+/** What a build has made. Its blobs are named by their content, so this holds on any computer. */
+export interface BuildContents {
+  /** For an image of one platform: that platform and the builder's ID. `blobs` then has manifest, configuration and layers. */
+  readonly identity?: string;
+  readonly blobs: readonly BlobDescriptor[];
+}
 
 export interface BuildRequest {
   /** The image's local name, for the builder's cache: `shop-web`. */
@@ -14,6 +22,8 @@ export interface BuildRequest {
   readonly environment: Readonly<Record<string, string>>;
   /** The platforms of the cluster's nodes: `linux/amd64`. */
   readonly platforms: readonly string[];
+  /** The blobs of this build may be omitted. */
+  readonly earlier?: BuildContents | undefined;
 }
 
 export interface BuildCommand {
@@ -85,6 +95,9 @@ export const isDocker = (backend: BuildBackend): boolean =>
 
 /** `docker save` of a name without a tag would export all of its tags. */
 export const localName = (tag: string): string => (/:[^/]+$/.test(tag) ? tag : `${tag}:latest`);
+
+/** Where the builder writes the ID of the image. */
+export const imageIdFile = (directory: string): string => join(directory, 'image-id');
 
 const flag = (name: string, values: string | readonly string[] | undefined): readonly string[] =>
   [values ?? []].flat().map((value) => `--${name}=${value}`);
@@ -193,6 +206,7 @@ export function buildCommand(
     'build',
     ...BACKEND_FLAGS[backend],
     ...flag('platform', platform),
+    ...flag('iidfile', imageIdFile(directory)),
     ...flag('file', file),
     ...optionFlags(backend, request),
     ...flag('secret', secrets),

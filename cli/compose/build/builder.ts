@@ -1,19 +1,19 @@
 // Builds images with the builder that the user has: Docker, Podman or Buildah.
 //
-//   for each platform: build --> export --> a manifest;   several platforms --> an index
+//   for each platform: build --> export what the earlier build lacks --> a manifest;   several platforms --> an index
 //
 // The manifests are written here, from configuration and layers alone. The digest of an image therefore does not depend
 // on its local name, or on what a builder adds to an export.
 
-import { writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ImageConfig } from '../../../actors/index.ts';
 import { architectureOf } from '../../../actors/index.ts';
 import { captureProgram, runProgram, type ProgramOptions } from '../../../runtime/index.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
-import { buildCommand, isDocker, localName } from './build-command.ts';
-import type { BuildRequest } from './build-command.ts';
+import { buildCommand, imageIdFile, isDocker, localName } from './build-command.ts';
+import type { BuildContents, BuildRequest } from './build-command.ts';
 import { isFromScratch, withArgumentLabel } from './dockerfile.ts';
 import {
   blobOf,
@@ -21,23 +21,28 @@ import {
   createManifest,
   throwIfInterrupted,
 } from '../../images/image-archive.ts';
-import type { ArchivedBlob, ArchivedImage } from '../../images/image-archive.ts';
+import type { ArchivedBlob, ArchivedImage, BlobDescriptor } from '../../images/image-archive.ts';
 import {
   exportBySave,
+  exportNewLayers,
   exportToDirectory,
+  type ExportedImage,
   type RunBuilder,
   type BuildBackend,
 } from '../../images/image-export.ts';
 import { portsOf, type CommandPorts } from '../../client/command-ports.ts';
 
 export { BUILD_KEYS } from './build-command.ts';
-export type { BuildRequest } from './build-command.ts';
+export type { BuildContents, BuildRequest } from './build-command.ts';
 
 export interface BuiltImage extends ArchivedImage {
   /** The digests of the layers of all platforms. */
   readonly layers: readonly string[];
-  /** `config` of the image's configuration, for the first platform. */
-  readonly config: ImageConfig;
+  /** `config` of the image's configuration, for the first platform. Undefined if this is the earlier image. */
+  readonly config: ImageConfig | undefined;
+  /** The blobs of the earlier build that belong to this image too, and that `blobs` lacks. */
+  readonly omitted?: readonly BlobDescriptor[];
+  readonly contents?: BuildContents;
 }
 
 export interface Builder {
@@ -46,9 +51,10 @@ export interface Builder {
   readonly build: (request: BuildRequest, directory: string) => Promise<BuiltImage>;
 }
 
-interface PlatformImage extends Pick<BuiltImage, 'layers' | 'config' | 'blobs'> {
+interface PlatformImage extends Pick<BuiltImage, 'layers' | 'config'> {
   readonly platform: string;
   readonly manifest: ArchivedBlob;
+  readonly blobs: ExportedImage['layers'];
 }
 
 const PROGRAMS: readonly string[] = ['docker', 'podman', 'buildah'];
@@ -161,26 +167,91 @@ function configFor(
   );
 }
 
+const hasContent = (blob: BlobDescriptor): blob is ArchivedBlob => 'content' in blob;
+
+function builtImageOf(
+  images: readonly [PlatformImage, ...PlatformImage[]],
+  identity: string | undefined,
+): BuiltImage {
+  const [first] = images;
+  const root = images.length === 1 ? first.manifest : createIndex(images);
+  const all = [root, ...images.flatMap((image) => image.blobs)];
+  const blobs = [...new Map(all.map((blob) => [blob.digest, blob])).values()];
+  return {
+    names: [],
+    digest: root.digest,
+    blobs: blobs.filter(hasContent),
+    omitted: blobs.filter((blob) => !hasContent(blob)),
+    layers: [...new Set(images.flatMap(({ layers }) => layers))],
+    config: first.config,
+    contents: {
+      ...(identity !== undefined && { identity }),
+      blobs: blobs.map(({ digest, sizeBytes }) => ({ digest, sizeBytes })),
+    },
+  };
+}
+
+function earlierImageOf({ blobs }: BuildContents): BuiltImage {
+  const [digest, , ...layers] = blobs.map((blob) => blob.digest);
+  return { names: [], digest: digest!, blobs: [], omitted: blobs, layers, config: undefined };
+}
+
 function createBuilder(terminal: Terminal, program: string, backend: BuildBackend): Builder {
-  const buildPlatform = async (
+  /** Returns the builder's ID of the image. */
+  async function buildPlatform(
     request: BuildRequest,
     platform: string,
     directory: string,
-  ): Promise<PlatformImage> => {
-    const { tag } = request;
+  ): Promise<string | undefined> {
     const labelled = isDocker(backend) ? request : withArgumentLabel(request);
     const { args, env, input, files } = buildCommand(backend, labelled, platform, directory);
     for (const [path, text] of Object.entries(files)) writeFileSync(path, text, { mode: 0o600 });
-    const failure = `${program} failed to build ${tag} for ${platform}.${emulationHint(platform)}`;
+    const failure = `${program} failed to build ${request.tag} for ${platform}.${emulationHint(platform)}`;
+    const idFile = imageIdFile(directory);
+    rmSync(idFile, { force: true });
     // In the user's folder, Buildah would prefer a Dockerfile there to that of a remote context.
     await runShown(terminal, program, args, { env, input, cwd: directory }, failure);
+    const [id] = existsSync(idFile) ? (/[\da-f]{64}/.exec(readFileSync(idFile, 'utf8')) ?? []) : [];
+    return id && `sha256:${id}`;
+  }
 
+  async function exportImage(
+    { tag, earlier }: BuildRequest,
+    imageId: string | undefined,
+    target: string,
+  ): Promise<ExportedImage> {
+    const name = localName(tag);
     const run: RunBuilder = (words) =>
       runShown(terminal, program, words, {}, `${program} failed to export ${tag}.`);
+    if (isDocker(backend)) return exportBySave(run, name, target, terminal.interrupted);
+    const runQuietly: RunBuilder = async (words) => {
+      const ran = await runProgram(program, words, {
+        env: terminal.environment,
+        signal: terminal.interrupted,
+      });
+      if (!ran.ok) throw ran.error;
+    };
+    // A builder in a virtual machine cannot reach this computer's loopback address.
+    const partial =
+      earlier === undefined || imageId === undefined
+        ? undefined
+        : await exportNewLayers(
+            runQuietly,
+            { name, imageId },
+            earlier.blobs,
+            `${target}-new`,
+          ).catch(() => undefined);
+    return partial ?? exportToDirectory(run, backend, name, target);
+  }
+
+  async function exportPlatform(
+    request: BuildRequest,
+    platform: string,
+    imageId: string | undefined,
+    directory: string,
+  ): Promise<PlatformImage> {
     const target = join(directory, platform.replaceAll('/', '-'));
-    const { config: exported, layers } = await (isDocker(backend)
-      ? exportBySave(run, localName(tag), target, terminal.interrupted)
-      : exportToDirectory(run, backend, localName(tag), target));
+    const { config: exported, layers } = await exportImage(request, imageId, target);
     const config = configFor(request, platform, exported);
     const parsed = JSON.parse(config.content.toString()) as Partial<Pick<BuiltImage, 'config'>>;
     const manifest = await createManifest(config, layers);
@@ -191,25 +262,24 @@ function createBuilder(terminal: Terminal, program: string, backend: BuildBacken
       layers: layers.map(({ digest }) => digest),
       config: parsed.config ?? {},
     };
-  };
+  }
+
   return {
     name: program,
     build: async (request, directory) => {
+      const platforms = new Set(request.platforms.toSorted());
       const images: PlatformImage[] = [];
-      for (const platform of new Set(request.platforms.toSorted())) {
-        images.push(await buildPlatform(request, platform, directory));
+      let identity: string | undefined;
+      for (const platform of platforms) {
+        const imageId = await buildPlatform(request, platform, directory);
+        if (platforms.size === 1 && imageId !== undefined) identity = `${platform} ${imageId}`;
+        if (identity !== undefined && identity === request.earlier?.identity)
+          return earlierImageOf(request.earlier);
+        images.push(await exportPlatform(request, platform, imageId, directory));
       }
-      const [first] = images;
+      const [first, ...others] = images;
       if (first === undefined) throw refused(`cannot build ${request.tag}: no platform is known`);
-      const root = images.length === 1 ? first.manifest : createIndex(images);
-      const blobs = [root, ...images.flatMap((image) => image.blobs)];
-      return {
-        names: [],
-        digest: root.digest,
-        blobs: [...new Map(blobs.map((blob) => [blob.digest, blob])).values()],
-        layers: [...new Set(images.flatMap(({ layers }) => layers))],
-        config: first.config,
-      };
+      return builtImageOf([first, ...others], identity);
     },
   };
 }

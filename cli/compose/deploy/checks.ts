@@ -3,16 +3,17 @@
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import { visible } from '../../output/table.ts';
 import { confirm } from '../../shell/confirmation.ts';
-import { isForbidden, refused } from '../../shell/failure.ts';
+import { refused } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { Application } from '../translate/context.ts';
 import { objectName, PROJECT_LABEL } from '../translate/names.ts';
 import { restrictionsOf, urlsOfIngress } from '../translate/ingresses.ts';
 import { idOf } from '../translate/translate.ts';
 import { addedServices, removedServices, type Plan, serviceNameOf } from './plan.ts';
-import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
+import { lastAppliedOf } from './project-objects.ts';
 import type { ComposeProject } from '../project.ts';
 import type { ProjectLock } from './project-lock.ts';
+import type { ClusterRoutes } from './cluster-routes.ts';
 
 export interface Folders {
   /** The project directory of the last deployment, if it is known. */
@@ -101,21 +102,13 @@ const pathsOf = ({ spec }: Ingress): readonly string[] =>
     host === undefined ? [] : (http?.paths ?? []).map(({ path = '/' }) => `${host}${path}`),
   );
 
-/** The first Ingress of a host and path keeps it. For a user who may not list all Ingresses, the summary finds out. */
-export async function checkHosts({ api }: ProjectObjects, app: Application): Promise<void> {
+/** The first Ingress of a host and path keeps it. */
+export function checkHosts({ ingresses = [] }: ClusterRoutes, app: Application): void {
   const wanted = app.services.flatMap(({ key, routes }) =>
     routes.flatMap((route) =>
       route.kind === 'Ingress' ? pathsOf(route as Ingress).map((path) => ({ key, path })) : [],
     ),
   );
-  if (wanted.length === 0) return;
-  const ingresses = await api
-    .ingresses('')
-    .list()
-    .catch((error: unknown) => {
-      if (!isForbidden(error)) throw error;
-      return [];
-    });
   const isOwn = ({ metadata }: Ingress): boolean =>
     metadata?.namespace === app.namespace &&
     metadata.labels?.[PROJECT_LABEL] === objectName(app.project);
@@ -125,7 +118,7 @@ export async function checkHosts({ api }: ProjectObjects, app: Application): Pro
     // If this project names the path already, only the proxy knows who was first.
     const [first] = users;
     if (first === undefined || users.some(isOwn)) continue;
-    const { namespace, name } = first.metadata;
+    const { namespace, name } = first.metadata!;
     throw refused(
       `${key} cannot have ${path}: the Ingress ${namespace}/${name} serves it. Nothing was changed. Give ${key} another x-skein.host, or remove that Ingress.`,
     );

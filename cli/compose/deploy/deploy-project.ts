@@ -4,7 +4,7 @@
 
 import { confirmRemoval } from './checks.ts';
 import { carryOut, showPlan, type PlanRequest, ensureNamespace } from './deployment.ts';
-import { builtServices } from './images.ts';
+import { architecturesOf, builtServices } from './images.ts';
 import { forgetBuilds, readKnownImages } from './known-images.ts';
 import {
   prepareImages,
@@ -68,6 +68,7 @@ export async function spreadProject(
   const placement = await objects.get('Placement', 'placement');
   if (String(placement?.spec?.zones) === String(app.zones)) return;
   const { client } = objects;
+  objects.forget();
   await spreadNamespace({ client, terminal }, { namespace: app.namespace, zones: app.zones })
     .then((outcome) => printSpread(terminal, outcome))
     .catch((error: unknown) => {
@@ -154,13 +155,21 @@ export async function deployProject(
   options: DeployOptions,
 ): Promise<DeployResult> {
   const { project, draft, prefersBuild, builder, timeoutMs } = options;
-  await ensureNamespace(unlocked, draft);
+  const [commit] = await Promise.all([
+    commitOf(project.directory),
+    ensureNamespace(unlocked, draft),
+  ]);
   // The lock covers the build, because the end of another deployment unloads the images that nothing uses yet.
-  const commit = await commitOf(project.directory);
   return withProjectLock(unlocked, terminal, async ({ objects, origin, setOrigin }) => {
-    const translate = await clusterTranslator({ objects, terminal }, project, recreatedBy(options));
-    const resolved = await withResolution({ objects, terminal }, options, (resolution) =>
-      prepareImages(resolution, { prefersBuild, builder, translate }),
+    objects.prefetch();
+    const [translate, architectures] = await Promise.all([
+      clusterTranslator({ objects, terminal }, project, recreatedBy(options)),
+      architecturesOf(objects, draft.zones.length > 0),
+    ]);
+    const resolved = await withResolution(
+      { objects, terminal },
+      { ...options, architectures },
+      (resolution) => prepareImages(resolution, { prefersBuild, builder, translate }),
     );
     const app = checked(terminal, translate(resolved));
     await spreadProject({ objects, terminal }, app);

@@ -19,6 +19,7 @@ import type { Rollout } from './rollout-state.ts';
 import { recordVersion, type VersionOrigin } from './versions.ts';
 import { warnOfSwitchedVolumes } from './volume-changes.ts';
 import { manifestsOf, objectsOfService } from '../translate/translate.ts';
+import { readClusterRoutes } from './cluster-routes.ts';
 
 /** A user whose role is bound in the namespace may not read the Namespace itself. */
 export const hasNamespace = (objects: ProjectObjects): Promise<boolean> =>
@@ -53,10 +54,13 @@ export async function showPlan(
   { deletesVolumes, forced }: PlanRequest,
   terminal: Terminal,
 ): Promise<ShownPlan> {
-  const plan = await planDeployment(objects, app, {
-    deletesVolumes,
-    hasNamespace: await hasNamespace(objects),
-  });
+  objects.prefetch();
+  const [plan, routes] = await Promise.all([
+    hasNamespace(objects).then((exists) =>
+      planDeployment(objects, app, { deletesVolumes, hasNamespace: exists }),
+    ),
+    readClusterRoutes(objects, app),
+  ]);
   const reruns = rerunServices(app, plan, await objects.list<Pod>('Pod'), forced);
   const text = planText(plan, app, reruns);
   terminal.out(text || 'no changes\n');
@@ -66,8 +70,8 @@ export async function showPlan(
     );
   warnOfSwitchedVolumes(app, plan, terminal);
   checkRestrictions(plan, app, terminal);
-  await checkHosts(objects, app);
-  await checkPorts(objects, app, plan);
+  checkHosts(routes, app);
+  checkPorts(routes, app, plan);
   await checkExternals(objects, app, plan);
   return { plan, reruns, text };
 }
@@ -95,6 +99,7 @@ export async function carryOut(
   const { objects, app, plan, terminal } = rollout;
   await confirmUnchanged(rollout);
   const checks = await rollOut(rollout);
+  objects.prefetch();
   // A quota may allow no further ConfigMap.
   await recordVersion(objects, app, images, origin).catch((error: unknown) => {
     terminal.err(

@@ -14,6 +14,7 @@ import type { ProjectObjects } from './project-objects.ts';
 import { asTemporary, whileRenewed } from '../../client/temporary-objects.ts';
 import { waitFor } from '../../client/waiting.ts';
 import { randomHex } from '../../../runtime/index.ts';
+import { pullProgressOf } from './progress.ts';
 
 /** A pod whose image is on its machine ends almost at once, so the first polls are quick. */
 const FIRST_POLLS = { intervalMs: 25, timeoutMs: 150 };
@@ -112,7 +113,11 @@ export async function runHelperPod(
   await objects.create(await inZoneOfMachine(objects, pod));
   const follow = async (): Promise<HelperOutcome> => {
     const initial = await waitFor(client, signal, check, { until, ...FIRST_POLLS });
-    const { found, outcome } = await waitFor(client, signal, check, { until, initial });
+    const { found, outcome } = await waitFor(client, signal, check, {
+      until,
+      initial,
+      progress: (value) => pullProgressOf(value.found),
+    });
     if (found !== undefined) await read?.(found);
     return outcome as HelperOutcome;
   };

@@ -19,7 +19,7 @@ export async function checkHostPaths(
     metadata: { name: `${name}-check` },
     spec: { ...templateOf(workload).spec },
   };
-  await objects.apply(pod, true).catch((error: unknown) => {
+  await objects.dryRun(pod).catch((error: unknown) => {
     // Any other obstacle is left to the rollout, which diagnoses it.
     if (!asFailure(error).message.includes('violates PodSecurity')) return;
     throw refused(

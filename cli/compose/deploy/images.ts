@@ -1,10 +1,10 @@
-// Builds the images of a Compose project, sends them to the cluster, and unloads those that nothing uses any more.
+// Builds the images of a Compose project, and sends them to the cluster.
 
 import { rmSync } from 'node:fs';
 import { architectureOf } from '../../../actors/index.ts';
-import type { Builder } from '../build/builder.ts';
+import type { Builder, BuildRequest } from '../build/builder.ts';
 import { listArchitectures } from '../../images/image-resource.ts';
-import { listLoadedImages, unloadImage, uploadImage } from '../../images/image-upload.ts';
+import { listLoadedImages, uploadImage, type Upload } from '../../images/image-upload.ts';
 import { isForbidden } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { ComposeProject } from '../project.ts';
@@ -14,6 +14,7 @@ import { templateOf } from '../translate/pod-template.ts';
 import { inStartOrder } from '../translate/translate.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { makeScratchDirectory } from '../../shell/scratch-directory.ts';
+import { lastBuildKey, readKnownImages, rememberImages, type KnownImage } from './known-images.ts';
 
 /** The domain `.invalid` is reserved, so no registry can ever supply an image of this name. */
 const BUILT_DOMAIN = 'skein.invalid';
@@ -42,42 +43,86 @@ export interface BuildOptions {
   readonly architectures: readonly string[];
 }
 
+interface SentBuild extends Upload {
+  readonly image: KnownImage;
+  readonly layers: readonly string[];
+}
+
 /** An image is named after its digest, so a change starts a rollout, and the same source starts none. */
+async function buildAndSend(
+  { client }: ProjectObjects,
+  { builder, terminal }: BuildOptions,
+  {
+    key,
+    repository,
+    request,
+  }: { readonly key: string; readonly repository: string; readonly request: BuildRequest },
+  last: KnownImage | undefined,
+): Promise<SentBuild> {
+  const directory = makeScratchDirectory('skein-build-');
+  try {
+    const built = await builder.build({ ...request, earlier: last?.contents }, directory);
+    const name = `${repository}:${built.digest.slice('sha256:'.length).slice(0, 16)}`;
+    const progress = { screen: terminal, label: `sending ${key}` };
+    const upload = await uploadImage(client, built, name, terminal.interrupted, progress);
+    const image =
+      built.config === undefined
+        ? { ...last!, name }
+        : {
+            name,
+            ...declaredBy(built.config),
+            resolvedAtMs: last?.name === name ? last.resolvedAtMs : client.clock.wallMs(),
+            ...(built.contents && { contents: built.contents }),
+          };
+    return { ...upload, image, layers: built.layers };
+  } finally {
+    rmSync(directory, { recursive: true, force: true });
+  }
+}
+
+/** Returns and records the images of the services with `build`. The caller holds the project's lock. */
 export async function buildImages(
-  { client, namespace }: ProjectObjects,
+  objects: ProjectObjects,
   project: ComposeProject,
-  { builder, terminal, architectures }: BuildOptions,
+  options: BuildOptions,
 ): Promise<ReadonlyMap<string, ServiceImage>> {
+  const { terminal, architectures } = options;
   const { model, environment } = project;
-  const platforms = architectures.map((one) => `linux/${one}`);
+  const record = await readKnownImages(objects);
   const images = new Map<string, ServiceImage>();
+  const entries = new Map<string, KnownImage>();
   for (const key of builtServices(project)) {
     const {
       build,
       image: tag = `${model.name}-${objectName(key)}`,
       platform,
     } = model.services[key]!;
-    const directory = makeScratchDirectory('skein-build-');
-    try {
-      const request = { tag, build: build!, secrets: model.secrets ?? {}, environment };
-      const built = await builder.build(
-        { ...request, platforms: platform ? [platform] : platforms },
-        directory,
-      );
-      const version = built.digest.slice('sha256:'.length).slice(0, 16);
-      const name = `${repositoryOf(namespace, model.name)}${objectName(key)}:${version}`;
-      const { sent, warning } = await uploadImage(client, built, name, terminal.interrupted);
-      const { length } = built.layers;
-      const count = built.layers.filter((layer) => sent.includes(layer)).length;
-      terminal.out(
-        `built ${key} (${length} ${length === 1 ? 'layer' : 'layers'}, ${count} sent)\n`,
-      );
-      if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
-      images.set(key, { name, ...declaredBy(built.config) });
-    } finally {
-      rmSync(directory, { recursive: true, force: true });
-    }
+    const platforms = platform ? [platform] : architectures.map((one) => `linux/${one}`);
+    const request = { tag, build: build!, secrets: model.secrets ?? {}, environment, platforms };
+    const target = {
+      key,
+      repository: repositoryOf(objects.namespace, model.name) + objectName(key),
+      request,
+    };
+    const quick = await buildAndSend(objects, options, target, record.get(lastBuildKey(key)));
+    // The cluster may have lost or removed what the last build has sent.
+    const { image, layers, sent, warning } = quick.isIncomplete
+      ? await buildAndSend(objects, options, target, undefined)
+      : quick;
+    const count = layers.filter((layer) => sent.includes(layer)).length;
+    terminal.out(
+      `built ${key} (${layers.length} ${layers.length === 1 ? 'layer' : 'layers'}, ${count} sent)\n`,
+    );
+    if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
+    const { contents, ...known } = image;
+    images.set(key, known);
+    entries.set(known.name, record.get(known.name) ?? known);
+    if (contents !== undefined) entries.set(lastBuildKey(key), image);
   }
+  // A build may take long.
+  objects.forget();
+  objects.prefetch();
+  await rememberImages(objects, entries);
   return images;
 }
 
@@ -99,17 +144,17 @@ export async function deployedBuilds(
   );
 }
 
-export async function unloadUnusedImages(
-  { client, namespace }: ProjectObjects,
-  project: string,
-  isUsed: (name: string) => boolean,
-): Promise<void> {
+/** The names of the project's built images that the cluster stores. */
+export async function loadedBuilds({
+  client,
+  namespace,
+  project,
+}: ProjectObjects): Promise<readonly string[]> {
   const loaded = await listLoadedImages(client, namespace).catch((error: unknown) => {
     if (isForbidden(error)) return [];
     throw error;
   });
-  for (const { image } of loaded) {
-    if (image.startsWith(repositoryOf(namespace, project)) && !isUsed(image))
-      await unloadImage(client, image);
-  }
+  return loaded
+    .map(({ image }) => image)
+    .filter((image) => image.startsWith(repositoryOf(namespace, project)));
 }

@@ -1,14 +1,18 @@
 // The project's record of its images. It keeps a tag at one digest until that is pulled again, as a Docker host does.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { ComposeService } from '../project.ts';
 import type { ServiceImage } from '../translate/service-image.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { readRecords, recordMetadata, writeRecord } from './project-records.ts';
+import type { BuildContents } from '../build/builder.ts';
 
 export interface KnownImage extends ServiceImage {
   readonly resolvedAtMs: number;
   /** For a pending build: it had arguments that the file lacks, so another build would give another image. */
   readonly hasOwnArguments?: true;
+  /** For a service's last build: what the next one need not export again. */
+  readonly contents?: BuildContents;
 }
 
 /** By the name in the Compose file. A built image is listed under its own name. */
@@ -41,13 +45,18 @@ export async function readKnownImages(objects: ProjectObjects): Promise<KnownIma
 /** Adds these images to the record. When it is full, the images that were added longest ago leave it. */
 export async function rememberImages(objects: ProjectObjects, added: KnownImages): Promise<void> {
   if (added.size === 0) return;
-  const others = [...(await readKnownImages(objects))].filter(([name]) => !added.has(name));
+  const known = [...(await readKnownImages(objects))];
+  const recent = new Map(known.slice(-IMAGES_LIMIT / 2));
+  if ([...added].every(([name, image]) => isDeepStrictEqual(recent.get(name), image))) return;
+  const others = known.filter(([name]) => !added.has(name));
   const entries = [...others, ...added].slice(-IMAGES_LIMIT);
   await writeRecord(objects, recordMetadata(objects, 'images'), Object.fromEntries(entries));
 }
 
 /** No image has a name with a space. */
 const PENDING = 'built for ';
+
+export const lastBuildKey = (key: string): string => `last build of ${key}`;
 
 /** The images that `compose build` or `run` has built and no deployment has replaced, by the key of the service. */
 export async function readPendingBuilds(objects: ProjectObjects): Promise<KnownImages> {

@@ -7,8 +7,9 @@ import { type WaitOptions, waitFor } from '../../client/waiting.ts';
 export function waitOptionally<T>(
   { objects, terminal: { interrupted } }: ProjectContext,
   read: () => Promise<T>,
-  options: Pick<WaitOptions<T>, 'until' | 'timeoutMs'>,
+  wait: Pick<WaitOptions<T>, 'until' | 'timeoutMs' | 'initial'>,
 ): Promise<T> {
+  const options = { ...wait, beforePause: objects.forget };
   return waitFor(objects.client, interrupted, read, options).catch((error: unknown) => {
     if (error !== interrupted.reason) throw error;
     return read();

@@ -15,6 +15,9 @@ import { hasFailed } from './progress.ts';
 import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
 import { isStopped } from './stopping.ts';
 import { handoversOf, predecessorsOf } from './volume-handover.ts';
+import { mapConcurrently } from '../../../runtime/index.ts';
+
+const DRY_RUNS_LIMIT = 24;
 
 export interface Plan {
   /** What applying each object does, by its ID. */
@@ -67,10 +70,20 @@ export async function planDeployment(
         `${name} exists, but is not of project ${app.project}. Delete it, or deploy to another namespace with -n.`,
       );
     if (found !== undefined && hasFailed(found)) return 'created';
-    return hasNamespace ? objects.apply(object, true) : 'created';
+    return hasNamespace ? objects.dryRun(object, found) : 'created';
   };
+  // Of several refusals, the user always sees the first.
+  let isRefused = false;
+  const results = await mapConcurrently(wanted, DRY_RUNS_LIMIT, async (object) => {
+    const result = await Promise.allSettled(isRefused ? [] : [outcomeOf(object)]);
+    isRefused ||= result[0]?.status === 'rejected';
+    return result;
+  });
   const outcomes = new Map<string, Outcome>();
-  for (const object of wanted) outcomes.set(idOf(object), await outcomeOf(object));
+  for (const [index, result] of results.flat().entries()) {
+    if (result.status === 'rejected') throw result.reason;
+    outcomes.set(idOf(wanted[index]!), result.value);
+  }
   for (const service of app.services) {
     if (outcomes.get(idOf(service.workload)) === 'unchanged') continue;
     await checkMachine(objects, service);

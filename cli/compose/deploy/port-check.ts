@@ -2,13 +2,12 @@
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
-import { refused, unlessUnavailable } from '../../shell/failure.ts';
+import { refused } from '../../shell/failure.ts';
 import type { Application, KubeObject } from '../translate/context.ts';
 import { objectName, PROJECT_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
 import type { Plan } from './plan.ts';
-import type { ProjectObjects } from './project-objects.ts';
-import { ZONE_SETTINGS } from '../../client/api/collection.ts';
+import type { ClusterRoutes } from './cluster-routes.ts';
 
 const PROXY_PORTS = ['80/TCP', '443/TCP'];
 
@@ -72,24 +71,12 @@ export function portConflict(
   return undefined;
 }
 
-/** For a user who may not see the whole cluster, the summary finds out. */
-export async function checkPorts(
-  { api }: ProjectObjects,
+export function checkPorts(
+  { services, ingresses }: ClusterRoutes,
   app: Application,
   plan: Plan,
-): Promise<void> {
-  if (app.services.every(({ routes }) => routes.flatMap(portsOf).length === 0)) return;
-  const found = await unlessUnavailable(
-    Promise.all([
-      api.networks.get(ZONE_SETTINGS),
-      api.services('').list(),
-      api.ingresses('').list(),
-    ]),
-  );
-  if (found === undefined) return;
-  const [{ spec }, services, ingresses] = found;
-  // Each Service then has an address of its own.
-  if (spec.pool.length > 0 || spec.loadBalancers === 'others') return;
+): void {
+  if (services === undefined || ingresses === undefined) return;
   const conflict = portConflict(app, plan, [
     ...services.map((service) => ({ ...service, kind: 'Service' }) as Route),
     ...ingresses.map((ingress) => ({ ...ingress, kind: 'Ingress' }) as Route),

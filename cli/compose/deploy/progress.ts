@@ -5,6 +5,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { rolloutProgress, type RolledKind } from '../../workloads/rollout/rollout-progress.ts';
 import { isPodCompleted, namespaceOfImage } from '../../../actors/index.ts';
 import { hasCondition } from '../../client/common-fields.ts';
+import { visible } from '../../output/table.ts';
 
 /** The third restart comes after 30 s, which lets a program outlast the start of its database. */
 const RESTARTS_LIMIT = 3;
@@ -114,3 +115,11 @@ export const milestoneOf = (pods: readonly Pod[]): string =>
     .map((pod) => `${pod.metadata?.name} ${pod.status?.phase} ${hasCondition(pod, 'Ready')}`)
     .sort()
     .join();
+
+/** What the machine of a pod reports about a start that takes long, such as the progress of a pull. */
+export const pullProgressOf = (pod: Pod | undefined): readonly string[] =>
+  (pod?.status?.containerStatuses ?? []).flatMap(({ state }) => {
+    const { reason, message } = state?.waiting ?? {};
+    const isStarting = reason === 'ContainerCreating' || reason === 'PodInitializing';
+    return isStarting && message !== undefined ? visible(message) : [];
+  });

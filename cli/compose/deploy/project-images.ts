@@ -15,7 +15,6 @@ import {
   readKnownImages,
   readPendingBuilds,
   rememberImages,
-  type KnownImage,
 } from './known-images.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { loginSecretName, storedLogins } from './registry-login.ts';
@@ -161,15 +160,7 @@ export async function buildProject(
 ): Promise<ServiceImages> {
   if (builtServices(project).length === 0) return new Map();
   const builder = await findBuilder(terminal, wanted);
-  const built = await buildImages(objects, project, { builder, terminal, architectures });
-  const record = await readKnownImages(objects);
-  const entryOf = (image: ServiceImage): KnownImage =>
-    record.get(image.name) ?? { ...image, resolvedAtMs: objects.client.clock.wallMs() };
-  await rememberImages(
-    objects,
-    new Map([...built.values()].map((image) => [image.name, entryOf(image)])),
-  );
-  return built;
+  return buildImages(objects, project, { builder, terminal, architectures });
 }
 
 /** Pulls and builds what the services need. The caller holds the project's lock. */

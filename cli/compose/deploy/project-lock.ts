@@ -6,13 +6,14 @@
 import { hostname } from 'node:os';
 import type { Lease } from 'kubernetes-types/coordination/v1.d.ts';
 import { visible } from '../../output/table.ts';
-import { asFailure, isForbidden, refused } from '../../shell/failure.ts';
+import { asFailure, isForbidden, isNotFound, refused } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { objectName, selectorOf } from '../translate/names.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { repeatUntilAborted } from '../../client/command-ports.ts';
 import { waitFor } from '../../client/waiting.ts';
 import { randomHex } from '../../../runtime/index.ts';
+import type { KubeObject } from '../translate/context.ts';
 
 const ORIGIN = 'skein.dev/compose-origin';
 const DURATION_SECONDS = 20;
@@ -52,9 +53,10 @@ async function acquire(
   const tryToAcquire = async (): Promise<Lease | undefined> => {
     interrupted.throwIfAborted();
     // A list leaves an unreachable zone out, whereas a get fails because that zone may have the Lease.
-    const exists =
-      isKnown || (await objects.list('Lease')).some(({ metadata }) => metadata.name === name);
-    const lease = exists ? await objects.get<Lease>('Lease', name) : undefined;
+    const leases = isKnown ? [] : await objects.list<Lease>('Lease');
+    const listed = leases.find(({ metadata }) => metadata?.name === name);
+    const isDoubtful = isKnown || Boolean(listed?.spec?.holderIdentity);
+    const lease = isDoubtful ? await objects.get<Lease>('Lease', name) : listed;
     const { holderIdentity: other = '' } = lease?.spec ?? {};
     if (other === holder) return lease;
     const version = lease?.metadata?.resourceVersion;
@@ -67,12 +69,13 @@ async function acquire(
     }
     const metadata = { name, labels: selectorOf(project), ...lease?.metadata };
     const taken = { apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', metadata, spec };
-    await (lease === undefined ? objects.create(taken) : objects.replace(taken)).catch(
-      (error: unknown) => {
-        if (!isOvertaken(error)) throw error;
-        isKnown = true;
-      },
-    );
+    try {
+      if (lease !== undefined) return (await objects.replace(taken)) as Lease;
+      await objects.create(taken);
+    } catch (error) {
+      if (!isOvertaken(error)) throw error;
+      isKnown = true;
+    }
     return tryToAcquire();
   };
   try {
@@ -107,21 +110,31 @@ export async function withProjectLock<Result>(
   let renewedAtMs = clock.monotonicMs();
   let isLost = false;
 
+  let stored = lease as KubeObject;
+  const store = async (spec: Lease['spec']): Promise<void> => {
+    const annotations = {
+      ...stored.metadata.annotations,
+      ...(origin !== undefined && { [ORIGIN]: origin }),
+    };
+    const metadata = { ...stored.metadata, annotations };
+    stored = await objects.replace({ ...stored, metadata, spec: { ...spec } });
+  };
+  /** Reads the Lease again. */
+  const isStillHeld = async (): Promise<boolean> => {
+    const current = await objects.get('Lease', leaseName(project));
+    isLost ||= current?.spec?.holderIdentity !== holder;
+    stored = current ?? stored;
+    return !isLost;
+  };
   /** Does nothing once another deployment has taken the lock. After a failure, the lock expires by itself. */
   const write = async (spec: Lease['spec']): Promise<void> => {
     const startMs = clock.monotonicMs();
-    const current = await objects.get('Lease', leaseName(project));
-    isLost ||= current?.spec?.holderIdentity !== holder;
-    if (current === undefined || isLost) return;
-    if (spec === undefined && origin === undefined) return objects.remove(current);
-    const annotations = {
-      ...current.metadata.annotations,
-      ...(origin !== undefined && { [ORIGIN]: origin }),
-    };
-    await objects.replace({
-      ...current,
-      metadata: { ...current.metadata, annotations },
-      spec: { ...spec },
+    if (isLost) return;
+    if (spec === undefined && origin === undefined)
+      return (await isStillHeld()) ? objects.remove(stored) : undefined;
+    await store(spec).catch(async (error: unknown) => {
+      if (!isOvertaken(error) && !isNotFound(error)) throw error;
+      if (await isStillHeld()) await store(spec);
     });
     renewedAtMs = startMs;
   };
@@ -148,8 +161,9 @@ export async function withProjectLock<Result>(
         `${why} project ${project}, so this one stops halfway. Deploy again to finish.`,
       );
     };
-  const { apply, create, replace, patch, remove } = objects;
+  const { apply, dryRun, create, replace, patch, remove } = objects;
   const writes = {
+    dryRun: whileHeld(dryRun),
     apply: whileHeld(apply),
     create: whileHeld(create),
     replace: whileHeld(replace),

@@ -1,20 +1,26 @@
 // Reads and writes the objects of one Compose project in the cluster.
 
-import { applyManifest, type Outcome } from '../../objects/apply/apply-manifest.ts';
+import {
+  applyManifest,
+  type ApplyOptions,
+  type Outcome,
+} from '../../objects/apply/apply-manifest.ts';
 import { manifestsOf } from '../../objects/apply/manifests.ts';
 import { LAST_APPLIED } from '../../objects/apply/takeover.ts';
-import type { Client, Request } from '../../client/client.ts';
-import type { Resource } from '../../client/resources.ts';
+import type { Request } from '../../client/client.ts';
+import { groupVersion, type Resource } from '../../client/resources.ts';
 import type { Session } from '../../client/session.ts';
 import { alreadyExists, asFailure, CommandFailure, isForbidden } from '../../shell/failure.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { RECORD_LABEL, selectorOf } from '../translate/names.ts';
 import { throughOutage } from '../../client/waiting.ts';
-import { type Api, createApi } from '../../client/api/api.ts';
+import { createApi } from '../../client/api/api.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import type { ApiObject } from '../../client/watch.ts';
 import type { Collection } from '../../client/api/collection.ts';
 import { collectionOf } from '../../client/any-kind.ts';
+import type { ProjectRequests } from './project-requests.ts';
+import { withSnapshot, type ProjectSnapshot } from './project-snapshot.ts';
 
 /** The kinds that the translation produces, in the order in which they are removed. */
 const OWNED_KINDS = [
@@ -29,30 +35,12 @@ const OWNED_KINDS = [
   'Secret',
   'PersistentVolumeClaim',
 ] as const;
+/** What a deployment reads besides. */
+const DERIVED_KINDS = ['Pod', 'ReplicaSet', 'ControllerRevision'] as const;
 
-/** Each request outlasts a short outage, such as the election of a new leader. */
-export interface ProjectObjects {
-  readonly client: Client;
-  readonly project: string;
-  readonly namespace: string;
-  /** For objects outside the project. Its requests are repeated, so it is only for reading. */
-  readonly api: Api;
-  /** The objects of this kind that have the project's label, and these labels too. */
-  readonly list: <T = KubeObject>(
-    kind: string,
-    labels?: Readonly<Record<string, string>>,
-  ) => Promise<readonly T[]>;
+export interface ProjectObjects extends ProjectRequests, ProjectSnapshot {
   /** The objects that earlier deployments have left, without the project's records. */
   readonly owned: () => Promise<readonly KubeObject[]>;
-  readonly get: <T = KubeObject>(kind: string, name: string) => Promise<T | undefined>;
-  readonly apply: (object: KubeObject, isDryRun?: boolean) => Promise<Outcome>;
-  /** `create` and `replace` are for the command's own objects, and show no warning. */
-  readonly create: (object: KubeObject) => Promise<void>;
-  /** Fails with a conflict unless the object still has its `resourceVersion`. */
-  readonly replace: (object: KubeObject) => Promise<void>;
-  /** Applies a JSON merge patch. */
-  readonly patch: (object: KubeObject, body: object) => Promise<void>;
-  readonly remove: (object: Pick<KubeObject, 'kind' | 'metadata'>) => Promise<void>;
 }
 
 /** What an operation on a project works with. */
@@ -93,35 +81,32 @@ export async function openProject(
         if (kind === 'CronJob' && isForbidden(error)) return [];
         throw error;
       });
-    return items.map((item) => ({ ...item, kind }) as T);
+    const apiVersion = groupVersion(resourceOf(kind));
+    return items.map((item) => ({ ...item, apiVersion, kind }) as T);
   };
-  return {
+  const apply = async (object: KubeObject, options: ApplyOptions): Promise<Outcome> => {
+    const name = `${object.kind} ${object.metadata.name}`;
+    const placed = {
+      manifest: manifestsOf(object, name)[0]!,
+      resource: resourceOf(object.kind),
+      namespace,
+    };
+    try {
+      return await throughOutage(client, interrupted, () => applyManifest(client, placed, options));
+    } catch (error) {
+      const { exitCode, message, status } = asFailure(error);
+      throw new CommandFailure(exitCode, `${name}: ${message}`, status, error);
+    }
+  };
+  const requests: ProjectRequests = {
     client,
     project,
     namespace,
     api: createApi(send),
     list,
-    owned: async () =>
-      (await Promise.all(OWNED_KINDS.map((kind) => list<KubeObject>(kind))))
-        .flat()
-        .filter(({ metadata }) => metadata.labels?.[RECORD_LABEL] === undefined),
     get: <T>(kind: string, name: string) => collection(kind).find(name) as Promise<T | undefined>,
-    apply: async (object, isDryRun = false) => {
-      const name = `${object.kind} ${object.metadata.name}`;
-      const placed = {
-        manifest: manifestsOf(object, name)[0]!,
-        resource: resourceOf(object.kind),
-        namespace,
-      };
-      try {
-        return await throughOutage(client, interrupted, () =>
-          applyManifest(client, placed, { isDryRun }),
-        );
-      } catch (error) {
-        const { exitCode, message, status } = asFailure(error);
-        throw new CommandFailure(exitCode, `${name}: ${message}`, status, error);
-      }
-    },
+    apply: (object) => apply(object, { isDryRun: false }),
+    dryRun: (object, known) => apply(object, { isDryRun: true, known }),
     create: async (body) => {
       const { create } = collectionOf(client, resourceOf(body.kind), namespace);
       await throughOutage(client, interrupted, (isRepeat) =>
@@ -131,9 +116,9 @@ export async function openProject(
         }),
       );
     },
-    replace: async (body) => {
+    replace: (body) => {
       const path = collection(body.kind).path(body.metadata.name);
-      await send({ method: 'PUT', path, body, isQuiet: true });
+      return send({ method: 'PUT', path, body, isQuiet: true });
     },
     patch: async ({ kind, metadata }, body) =>
       void (await collection(kind).patch(metadata.name, body)),
@@ -142,5 +127,13 @@ export async function openProject(
       collection(kind).deleteIfPresent(metadata.name, {
         body: { propagationPolicy: 'Background' },
       }),
+  };
+  const objects = withSnapshot(requests, [...OWNED_KINDS, ...DERIVED_KINDS]);
+  return {
+    ...objects,
+    owned: async () =>
+      (await Promise.all(OWNED_KINDS.map((kind) => objects.list(kind))))
+        .flat()
+        .filter(({ metadata }) => metadata.labels?.[RECORD_LABEL] === undefined),
   };
 }

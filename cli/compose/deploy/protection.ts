@@ -30,6 +30,7 @@ export async function prepareProtection(
   // The loss that a stored goal is for must not keep a fix out.
   if (survival.storedGoal === survive && lacking(survival).length > 0) return;
   refuseUnless(lacking(survival), goal);
+  objects.forget();
   await adoptGoal(context, goal, survival);
 }
 

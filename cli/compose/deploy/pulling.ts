@@ -21,15 +21,17 @@ export interface PullOptions {
   /** Whether the user has agreed in advance to pass their registry logins on. */
   readonly passesLogins: boolean;
   readonly timeoutMs: number;
+  /** Those of the cluster's machines, if the caller has read them. */
+  readonly architectures?: readonly string[];
 }
 
 /** Runs `work` with what it needs to pull the project's images, and explains its interruption. */
 export async function withResolution<T>(
   { objects, terminal }: ProjectContext,
-  { project, draft, policy, passesLogins, timeoutMs }: PullOptions,
+  { project, draft, policy, passesLogins, timeoutMs, architectures: known }: PullOptions,
   work: (resolution: Resolution) => Promise<T>,
 ): Promise<T> {
-  const architectures = await architecturesOf(objects, draft.zones.length > 0);
+  const architectures = known ?? (await architecturesOf(objects, draft.zones.length > 0));
   try {
     return await work({
       objects,

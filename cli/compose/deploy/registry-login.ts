@@ -8,6 +8,7 @@ import type { Terminal } from '../../shell/terminal.ts';
 import { readOptionalFile } from './local-files.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { recordMetadata } from './project-records.ts';
+import { RECORD_LABEL } from '../translate/names.ts';
 
 const HELPER_TIMEOUT_MS = 60_000;
 const KEY = '.dockerconfigjson';
@@ -96,10 +97,9 @@ export const loginSecretName = (objects: ProjectObjects): string =>
 
 /** The logins that earlier deployments have stored. */
 export async function storedLogins(objects: ProjectObjects): Promise<readonly RegistryLogin[]> {
-  const secret = await objects.get<{ readonly data?: Record<string, string> }>(
-    'Secret',
-    loginSecretName(objects),
-  );
+  const [secret] = await objects.list<{ readonly data?: Record<string, string> }>('Secret', {
+    [RECORD_LABEL]: 'registry-login',
+  });
   const config = parseJson(
     configSchema,
     Buffer.from(secret?.data?.[KEY] ?? '', 'base64').toString(),

@@ -4,7 +4,8 @@ import { isForbidden, refused } from '../../shell/failure.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { objectName, PROJECT_LABEL } from '../translate/names.ts';
 import { idOf } from '../translate/translate.ts';
-import { unloadUnusedImages } from './images.ts';
+import { unloadImage } from '../../images/image-upload.ts';
+import { loadedBuilds } from './images.ts';
 import { readPendingBuilds } from './known-images.ts';
 import { isUpload, serviceNameOf } from './plan.ts';
 import type { ProjectObjects, ProjectContext } from './project-objects.ts';
@@ -63,18 +64,24 @@ export async function removeObsolete(
 ): Promise<void> {
   for (const object of obsolete) if (!isUpload(object)) await objects.remove(object);
   const removed = new Set(obsolete.map(idOf));
-  const holders = (await Promise.all(TEMPLATE_KINDS.map((kind) => objects.list(kind))))
+  const [templates, builds, versions, foreign, loaded] = await Promise.all([
+    Promise.all(TEMPLATE_KINDS.map((kind) => objects.list(kind))),
+    readPendingBuilds(objects),
+    readVersions(objects),
+    foreignWorkloads(objects).then((specs) => JSON.stringify(specs)),
+    loadedBuilds(objects),
+  ]);
+  const holders = templates
     .flat()
     .filter((holder) => remaining.includes(serviceNameOf(holder)) && !removed.has(idOf(holder)));
   // The names end in hashes, so they occur nowhere by chance.
-  const builds = [...(await readPendingBuilds(objects)).values()];
-  const text = JSON.stringify([holders, await readVersions(objects), builds]);
+  const text = JSON.stringify([holders, versions, [...builds.values()]]);
   const isUsed = (name: string): boolean => text.includes(JSON.stringify(name));
   for (const object of obsolete) {
     if (isUpload(object) && !isUsed(object.metadata.name)) await objects.remove(object);
   }
-  const foreign = JSON.stringify(await foreignWorkloads(objects));
-  const isNeeded = (image: string): boolean =>
-    isUsed(image) || foreign.includes(JSON.stringify(image));
-  await unloadUnusedImages(objects, objects.project, isNeeded);
+  for (const image of loaded) {
+    if (!isUsed(image) && !foreign.includes(JSON.stringify(image)))
+      await unloadImage(objects.client, image);
+  }
 }

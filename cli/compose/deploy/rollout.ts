@@ -21,6 +21,7 @@ import {
   isOnLostMachine,
   milestoneOf,
   podFailure,
+  pullProgressOf,
   assessProgress,
 } from './progress.ts';
 import { isStopped, startService } from './stopping.ts';
@@ -113,6 +114,7 @@ async function observe(rollout: Rollout, service: AppService, tracked: Tracked):
     rollout.objects.get(wanted.kind, wanted.metadata.name),
     newPodsOf(rollout, service),
   ]);
+  for (const line of pods.flatMap(pullProgressOf).slice(0, 1)) rollout.objects.client.note(line);
   const own = tracked.get(name)!;
   const nowMs = rollout.objects.client.clock.monotonicMs();
   if (workload === undefined || revisionOf(workload) !== revisionOf(wanted)) {
@@ -237,6 +239,7 @@ async function runServices(
   try {
     const state = await waitFor(objects.client, signal, advance, {
       until: ({ type }) => type !== 'waiting',
+      beforePause: objects.forget,
       // The peer may take longer to restart than a request waits. The signal bounds the wait.
       expectsRestarts: true,
     });

@@ -16,6 +16,7 @@ import { isOptional, type Rollout } from './rollout-state.ts';
 import { NOT_SERVED, restrictionsOf, urlsOfIngress } from '../translate/ingresses.ts';
 import { templateOf } from '../translate/pod-template.ts';
 import { servicePortUrls } from '../../output/route-urls.ts';
+import { addedSettingsWarning } from './added-settings.ts';
 import { waitOptionally } from './optional-wait.ts';
 
 /** The time that a route has to get an address, and then its first certificate. */
@@ -94,6 +95,7 @@ export const isDownAfterCrash = (workload: KubeObject, pods: readonly Pod[]): bo
 async function certificateWarning(
   rollout: Rollout,
   ingress: KubeObject,
+  answered: Promise<boolean>,
 ): Promise<string | undefined> {
   const { objects, plan } = rollout;
   const { tls = [] } = (ingress as Ingress).spec!;
@@ -103,12 +105,18 @@ async function certificateWarning(
     );
     return tls.flatMap(({ hosts = [] }, index) => (secrets[index] === undefined ? hosts : []));
   };
-  const ingressClass = await objects.get<IngressClass>('IngressClass', 'skein').catch(() => null);
+  const [initial, ingressClass, isAnswering] = await Promise.all([
+    lacking(),
+    objects.get<IngressClass>('IngressClass', 'skein').catch(() => null),
+    answered,
+  ]);
+  if (initial.length === 0 || !isAnswering) return undefined;
   const hasAcme =
     ingressClass === null ||
     ingressClass?.metadata?.annotations?.['acme.skein.dev/server'] !== undefined;
   const hosts = await waitOptionally(rollout, lacking, {
     until: ({ length }) => length === 0 || !hasAcme || !isChanged(plan, ingress),
+    initial,
     timeoutMs: ROUTE_TIMEOUT_MS,
   });
   if (hosts.length === 0) return undefined;
@@ -141,12 +149,17 @@ async function rowOf(
   const volumes = [...new Set(claims.map(({ claim }) => `PersistentVolumeClaim/${claim}`))].flatMap(
     (id) => rollout.app.claims.find((one) => idOf(one) === id) ?? rollout.plan.live.get(id) ?? [],
   );
-  const live = await rollout.objects.get(workload.kind, workload.metadata.name);
-  const pods = await rollout.objects.list<Pod>('Pod', { [SERVICE_LABEL]: service.name });
-  const warning =
+  const [live, pods] = await Promise.all([
+    rollout.objects.get(workload.kind, workload.metadata.name),
+    rollout.objects.list<Pod>('Pod', { [SERVICE_LABEL]: service.name }),
+  ]);
+  const warnings = [
     (live && completionWarning(key, rollout.plan.live.get(idOf(workload)), live)) ??
-    crashWarning(key, pods, rollout.objects.client.clock.wallMs());
-  if (warning !== undefined) rollout.terminal.err(`Warning: ${warning}\n`);
+      crashWarning(key, pods, rollout.objects.client.clock.wallMs()),
+    live && addedSettingsWarning(key, workload, live),
+  ];
+  for (const warning of warnings)
+    if (warning !== undefined) rollout.terminal.err(`Warning: ${warning}\n`);
   const own = routes.filter((route) => service.routes.some((one) => idOf(one) === idOf(route)));
   const state = stateText(live ?? workload);
   const shown = own.flatMap((route) => {
@@ -205,12 +218,14 @@ export async function printSummary(rollout: Rollout): Promise<readonly ServiceRe
         })) ?? route,
     ),
   );
-  const verdicts = await Promise.all(routes.map((route) => isAnswered(rollout, route)));
-  const served = routes.filter((_, index) => verdicts[index]);
-  const ingresses = served.filter(({ kind }) => kind === 'Ingress');
+  const answers = routes.map((route) => isAnswered(rollout, route));
   const warnings = await Promise.all(
-    ingresses.map((ingress) => certificateWarning(rollout, ingress)),
+    routes.flatMap((route, index) =>
+      route.kind === 'Ingress' ? certificateWarning(rollout, route, answers[index]!) : [],
+    ),
   );
+  const verdicts = await Promise.all(answers);
+  const served = routes.filter((_, index) => verdicts[index]);
   const rows = await Promise.all(app.services.map((service) => rowOf(rollout, service, served)));
   terminal.out(formatTable(rows.map(({ row }) => row)));
   for (const warning of new Set(warnings))

@@ -92,8 +92,9 @@ export async function recordVersion(
     summary: origin.summary || 'finish an earlier deployment',
     services,
     images: Object.fromEntries(
-      [...Object.entries(last?.images ?? {}), ...images].filter(([, { name }]) =>
-        JSON.stringify(services).includes(JSON.stringify(name)),
+      [...Object.entries(last?.images ?? {}), ...images].filter(
+        ([, { name, contents }]) =>
+          contents === undefined && JSON.stringify(services).includes(JSON.stringify(name)),
       ),
     ),
   };

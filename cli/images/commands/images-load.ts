@@ -69,7 +69,8 @@ export const imagesLoadCommand: Command = {
         const architectures = architecturesIn(image);
         const sizeBytes = image.blobs.reduce((sum, blob) => sum + blob.sizeBytes, 0);
         for (const one of image.names) {
-          const { warning } = await uploadImage(client, image, one, terminal.interrupted);
+          const progress = { screen: terminal, label: `sending ${one}` };
+          const { warning } = await uploadImage(client, image, one, terminal.interrupted, progress);
           terminal.out(`${one} loaded, ${bytesText(sizeBytes)}\n`);
           // The image is loaded, so a failure to list the nodes does not fail the command.
           const nodes = await listArchitectures(client, namespaceOfImage(one)).catch(() => []);

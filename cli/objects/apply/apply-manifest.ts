@@ -118,6 +118,8 @@ export interface ApplyOptions {
   readonly keepsOthers?: boolean;
   /** Accepts an object that is being deleted. By default that is refused, since it disappears after all. */
   readonly acceptsEnding?: boolean;
+  /** The object, if the caller has just read it. That saves a request. */
+  readonly known?: ApiObject | undefined;
 }
 
 /** Whether the object is being deleted, unless the manifest has removed a finalizer to let that happen. */
@@ -149,7 +151,7 @@ function create(
 export async function applyManifest(
   client: Client,
   placed: Placed,
-  { isDryRun, keepsOthers = false, acceptsEnding = false }: ApplyOptions,
+  { isDryRun, keepsOthers = false, acceptsEnding = false, known }: ApplyOptions,
 ): Promise<Outcome> {
   const objects = collectionOf(client, placed.resource, placed.namespace);
   const { name } = placed.manifest;
@@ -160,7 +162,7 @@ export async function applyManifest(
     dryRun: isDryRun ? 'All' : undefined,
   };
   for (let attempt = 1; ; attempt++) {
-    const found = await objects.find(name);
+    const found = (attempt === 1 ? known : undefined) ?? (await objects.find(name));
     try {
       const live =
         found === undefined || isDryRun ? found : await takeOver(client, objects.path(name), found);
@@ -174,8 +176,11 @@ export async function applyManifest(
       if (status === 201) return 'created';
       if (live === undefined) return 'configured';
       if (isSame(live, applied)) return 'unchanged';
-      if (!isDryRun || zoneOf(live) === '') return 'configured';
-      // The home zone answers a dry run, and its object differs from a mirror in status, volume and addresses.
+      const isCurrent =
+        zoneOf(live) === '' && live.metadata?.resourceVersion === applied.metadata?.resourceVersion;
+      if (!isDryRun || isCurrent) return 'configured';
+      // The status may have changed since the object was read. Or the home zone has answered the dry run, and its object
+      // differs from a mirror in status, volume and addresses.
       const original = await objects.patch(name, {}, { query: { dryRun: 'All' }, isQuiet: true });
       return isSame(original, applied) ? 'unchanged' : 'configured';
     } catch (error) {

@@ -259,7 +259,7 @@ describe('the first content of a volume', () => {
 
 describe('the plan for mounts', () => {
   const planFor = (app: Application, owned: readonly KubeObject[]): Promise<Plan> => {
-    const apply = ({ kind }: KubeObject): Promise<string> =>
+    const dryRun = ({ kind }: KubeObject): Promise<string> =>
       kind === 'Pod'
         ? Promise.reject(new Error('violates PodSecurity "baseline:latest"'))
         : Promise.resolve('created');
@@ -267,7 +267,7 @@ describe('the plan for mounts', () => {
       namespace: 'shop',
       owned: () => Promise.resolve(owned),
       get: () => Promise.resolve(),
-      apply,
+      dryRun,
     };
     return planDeployment(objects as unknown as ProjectObjects, app, {
       deletesVolumes: true,

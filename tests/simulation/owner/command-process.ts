@@ -40,6 +40,8 @@ export interface ProcessOptions {
   readonly interruptAfterMs: number;
   readonly disturbance?: Disturbance | undefined;
   readonly authenticate?: Authenticate;
+  /** The time that a request needs to reach a peer, and its response to come back. */
+  readonly latencyMs?: number | undefined;
   readonly builder?: Builder;
   readonly connections?: Connections;
 }
@@ -95,14 +97,14 @@ const mortalConnections = (connections: Connections, { send }: Lifeline): Connec
 
 function portsOf(
   world: OwnerWorld,
-  { authenticate, builder, connections }: ProcessOptions,
+  { authenticate, latencyMs, builder, connections }: ProcessOptions,
   lifeline: Lifeline,
 ): CommandPorts & SshPorts & BuilderPorts {
   return {
     clock: mortalClock(world.clock, lifeline),
     random: world.random,
     createTransport: () =>
-      mortalTransport(createSimulatedApiTransport(world, authenticate), lifeline),
+      mortalTransport(createSimulatedApiTransport(world, authenticate, latencyMs), lifeline),
     ...(builder && { builder }),
     ...(connections && { openConnections: () => mortalConnections(connections, lifeline) }),
   };

@@ -38,7 +38,10 @@ function kubeconfigOf({ machines }: OwnerWorld, zone: string): object {
   };
 }
 
-export interface LaptopOptions extends Pick<ProcessOptions, 'builder' | 'connections' | 'isQuiet'> {
+export interface LaptopOptions extends Pick<
+  ProcessOptions,
+  'builder' | 'connections' | 'isQuiet' | 'latencyMs'
+> {
   /** When the owner presses Ctrl-C in the next command. Default: after one minute. */
   readonly interruptAfterMs?: () => number;
 }

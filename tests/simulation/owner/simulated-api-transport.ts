@@ -90,6 +90,7 @@ const asAdministrator: Authenticate = () => ({ certificateUser: admin });
 export function createSimulatedApiTransport(
   world: OwnerWorld,
   authenticate: Authenticate = asAdministrator,
+  latencyMs: number = LATENCY_MS,
 ): ApiTransport {
   const { clock } = world;
   const closing = new AbortController();
@@ -148,9 +149,9 @@ export function createSimulatedApiTransport(
           body: sent,
           ...identity,
         });
-        host.schedule(LATENCY_MS, () => respond(response));
+        host.schedule(latencyMs, () => respond(response));
       };
-      host.schedule(LATENCY_MS, () => world.spawn(serve()));
+      host.schedule(latencyMs, () => world.spawn(serve()));
     });
 
   /** The peer's own HTTP server handles the upgrade, over a pipe. */

@@ -130,6 +130,14 @@ describe('a Compose project on simulated machines', () => {
       await redeploy(/restart +web/);
       const names = 'get deploy web -o jsonpath={.spec.template.spec.containers[0].env[*].name}';
       assert.equal(await skein(names), 'TRACE');
+
+      const containers = [{ name: 'web', workingDir: '/tmp' }];
+      await skein(
+        `patch deploy web -p ${JSON.stringify({ spec: { template: { spec: { containers } } } })}`,
+      );
+      assert.deepEqual((await skein('deploy')).match(/\w+ keeps settings .*/g), [
+        'web keeps settings that were added in the cluster, and that the file does not have: workingDir, variable TRACE. To remove them: skein edit -n shop deployment/web',
+      ]);
     }));
 
   it('is completed by a second deployment after Ctrl-C, while a machine is down', () =>
