@@ -27,9 +27,7 @@ import {
 } from './containers-departure.ts';
 import { AWAITED_KINDS, awaitedChanged } from './containers-awaiting.ts';
 import {
-  queueEvent,
   flush,
-  flushEvents,
   INSPECT_INTERVAL_MS,
   handleInspected,
   restoreReadiness,
@@ -37,7 +35,7 @@ import {
 } from './containers-reporting.ts';
 import { beginShutdown, checkShutdown } from './containers-shutdown.ts';
 import { evict } from './containers-eviction.ts';
-import { flushSoon, hasEnded, isHere, RETRY_LIMIT_MS } from './containers-state.ts';
+import { flushSoon, hasEnded, isHere, RETRY_LIMIT_MS, scheduleFlush } from './containers-state.ts';
 import type {
   ContainersArgs,
   ContainersMessage,
@@ -70,6 +68,8 @@ import {
   resourcesFromStatus,
 } from './resizing/given-resources.ts';
 import { BATCH_LIMIT } from './status-batch.ts';
+import { flushEvents, handleEventsWritten, queueEvent } from './containers-events.ts';
+import { createPodDeletions } from './pod-deletions.ts';
 
 const POD_PREFIX = 'pod-';
 const BARRIER_TIMEOUT_MS = 5_000;
@@ -102,12 +102,15 @@ export const containersActor: Actor<ContainersMessage, ContainersState, Containe
     return {
       ...args,
       starts: createStartQueue(ctx.clock, args.cpus),
+      deletePod: createPodDeletions(args, ctx.clock),
       isOpen: false,
       found: new Map(),
       missed: undefined,
       pods: new Map(),
       dirty: new Set(),
       unflushedSinceMs: undefined,
+      isUrgent: false,
+      nextWriteMs: -Infinity,
       isWriting: false,
       isFreeing: false,
       batchLimit: BATCH_LIMIT,
@@ -179,17 +182,16 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: ActorCo
       return queueEvent(state, message.uid, message.event, ctx);
     case 'flush':
       state.unflushedSinceMs = undefined;
-      flushEvents(state, ctx);
       return flush(state, ctx);
+    case 'flush-events':
+      return flushEvents(state, ctx);
+    case 'first-status-due':
+      state.dirty.add(message.uid);
+      return scheduleFlush(state, ctx);
     case 'written':
       return handleWritten(state, message.uids, message.outcome, ctx);
     case 'events-written':
-      state.isWritingEvents = false;
-      if (!message.outcome.ok) {
-        ctx.log.debug('failed to write Events', { why: message.outcome.error.message });
-      }
-      if (state.pendingEvents.length > 0) flushSoon(state, ctx);
-      return;
+      return handleEventsWritten(state, message.outcome, ctx);
     case 'drained':
       return handlePodDrained(state, message.uid, message.outcome);
     case 'leave':
@@ -362,6 +364,9 @@ function podChanged(state: ContainersState, change: ObjectChange, ctx: ActorCont
   if (object.metadata.deletionTimestamp !== undefined) handlePodDeleted(state, entry, object, ctx);
 }
 
+/** Most pods have their sandbox by then, which makes a status without an address needless. */
+const FIRST_STATUS_DELAY_MS = 2_000;
+
 function lifecycleChanged(
   state: ContainersState,
   uid: string,
@@ -370,6 +375,7 @@ function lifecycleChanged(
 ): void {
   const entry = state.pods.get(uid);
   if (entry === undefined) return;
+  const hasLostReadiness = isServing(entry.lifecycle) && !isServing(life);
   entry.lifecycle = life;
   if (life.ending !== undefined) state.starts.leave(uid);
   state.reportServing(uid, !entry.isGone && isServing(life));
@@ -377,6 +383,16 @@ function lifecycleChanged(
     if (hasEnded(entry)) leave(state, uid, ctx);
     return;
   }
+  const pod = state.objects.view.getByUid('Pod', uid);
+  const isNew = pod?.status?.containerStatuses === undefined && life.ending === undefined;
+  if (isNew && ['none', 'creating'].includes(life.sandbox.type))
+    return ctx.after(`first status ${uid}`, FIRST_STATUS_DELAY_MS, {
+      type: 'first-status-due',
+      uid,
+    });
+  ctx.cancel(`first status ${uid}`);
   state.dirty.add(uid);
-  flushSoon(state, ctx);
+  // A pod that is being deleted gets no new requests anyway.
+  if (hasLostReadiness && pod?.metadata.deletionTimestamp === undefined) flushSoon(state, ctx);
+  else scheduleFlush(state, ctx);
 }

@@ -1,7 +1,6 @@
 // The end of pods: drains and stops deleted ones, releases those that have terminated, and removes orphans.
 
 import { ok, type Result } from '../../../runtime/index.ts';
-import { allocationKey, releaseTransaction } from '../../objects/scheduling/allocation.ts';
 import { isPodServed } from '../../objects/routing/service-slices.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { isStaticUid } from '../../kinds/pod/mirror-pod.ts';
@@ -89,13 +88,13 @@ export function leave(state: ContainersState, uid: string, ctx: ActorContext): v
   ctx.run(
     async (): Promise<Result<unknown>> => {
       const removed = await releaseFiles(state, uid, await state.driver.removePod(uid));
-      const pod = state.objects.view.getByUid('Pod', uid);
-      // For a static pod, its mirror pod is deleted as well.
-      const isOurs = !entry.isGone || isStaticUid(uid);
-      if (!removed.ok || !isOurs || pod === undefined || !isHere(state, pod, uid)) return removed;
-      const record = state.store.view.get(allocationKey(state.nodeName));
-      const { writes, also } = releaseTransaction({ pod, record });
-      return writes.length === 0 ? removed : state.objects.write(writes, also);
+      if (!removed.ok) return removed;
+      return state.deletePod(() => {
+        const pod = state.objects.view.getByUid('Pod', uid);
+        // For a static pod, its mirror pod is deleted as well.
+        const isOurs = !entry.isGone || isStaticUid(uid);
+        return isOurs && isHere(state, pod, uid) ? pod : undefined;
+      });
     },
     (outcome) => ({ type: 'left', uid, outcome }),
   );

@@ -1,6 +1,6 @@
 // Node-pressure eviction: ends the pod that the pressure actor has chosen.
 
-import { queueEvent } from './containers-reporting.ts';
+import { queueEvent } from './containers-events.ts';
 import type { ActorContext, ContainersState } from './containers-state.ts';
 import { EVICTED } from './pressure/eviction-message.ts';
 import type { Victim } from './pressure/reclaim.ts';

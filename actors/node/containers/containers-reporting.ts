@@ -1,32 +1,27 @@
-// What the containers actor reports to the store: pod statuses in batches, Events, and pods that listen on all addresses.
+// What the containers actor reports to the store: pod statuses in batches, and pods that listen on all addresses.
 
-import { randomUuid, type Result } from '../../../runtime/index.ts';
+import type { Result } from '../../../runtime/index.ts';
 import type { PodStatus } from 'kubernetes-types/core/v1.d.ts';
 import {
   allocationKey,
   readAllocation,
   releaseTransaction,
 } from '../../objects/scheduling/allocation.ts';
-import { recordEvent } from '../../objects/event-recording.ts';
-import type { ObjectWrite } from '../../objects/objects.ts';
+import { nextWriteMs } from '../../objects/write-pace.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { findCondition } from '../../kinds/meta/conditions.ts';
 import { NODE_NOT_READY } from '../../kinds/pod/pod-status.ts';
 import type { WildcardListener } from './driver/container-driver.ts';
 import { leaveIfEnded } from './containers-departure.ts';
-import { flushSoon, isHere, retryMs } from './containers-state.ts';
+import { flushSoon, isHere, retryMs, scheduleFlush } from './containers-state.ts';
 import type { ContainersState, ActorContext } from './containers-state.ts';
-import type { PodEventMessage } from './pod/event-messages.ts';
+import { queueEvent } from './containers-events.ts';
 import { derivePodStatus } from './pod-status/pod-status-derivation.ts';
 import { withActualResources } from './resizing/given-resources.ts';
 import { withResize } from './resizing/resize-decision.ts';
 import { BATCH_LIMIT, nextBatch } from './status-batch.ts';
 
 export const INSPECT_INTERVAL_MS = 30_000;
-
-/** The most Events that wait for the store; the oldest are dropped. */
-const PENDING_EVENTS_LIMIT = 256;
-const EVENTS_PER_WRITE = 50;
 
 /** Writes changed statuses, one transaction at a time. */
 export function flush(state: ContainersState, ctx: ActorContext): void {
@@ -42,10 +37,13 @@ export function flush(state: ContainersState, ctx: ActorContext): void {
     state.dirty.delete(uid);
     leaveIfEnded(state, uid, ctx);
   }
-  if (batch.uids.length === 0) return;
-  state.isWriting = true;
   // Changes that happen during the write are marked again.
   for (const uid of batch.uids) state.dirty.delete(uid);
+  // What did not fit into this batch follows without a pause.
+  state.isUrgent = state.dirty.size > 0;
+  if (batch.uids.length === 0) return;
+  state.isWriting = true;
+  state.nextWriteMs = nextWriteMs(state.nextWriteMs, ctx.clock.monotonicMs());
   ctx.run(
     () => {
       if (batch.over === undefined) return write(batch.writes);
@@ -125,7 +123,7 @@ export function handleWritten(
     state.failures = 0;
     state.batchLimit = BATCH_LIMIT;
     for (const uid of uids) if (!state.dirty.has(uid)) leaveIfEnded(state, uid, ctx);
-    if (state.dirty.size > 0) flushSoon(state, ctx);
+    if (state.dirty.size > 0) scheduleFlush(state, ctx);
     return;
   }
   const { code, message } = outcome.error;
@@ -173,46 +171,4 @@ export function handleInspected(
       ctx,
     );
   }
-}
-
-/** Queues an Event for the next flush. */
-export function queueEvent(
-  state: ContainersState,
-  uid: string,
-  event: PodEventMessage,
-  ctx: ActorContext,
-): void {
-  state.pendingEvents.push({ uid, event });
-  if (state.pendingEvents.length > PENDING_EVENTS_LIMIT) state.pendingEvents.shift();
-  flushSoon(state, ctx);
-}
-
-/** Writes waiting Events, a few at a time. After a failure they are lost, since nothing depends on them. */
-export function flushEvents(state: ContainersState, ctx: ActorContext): void {
-  if (state.isWritingEvents || state.pendingEvents.length === 0) return;
-  const { view, write } = state.objects;
-  const writes = new Map<string, ObjectWrite>();
-  for (const { uid, event } of state.pendingEvents.splice(0, EVENTS_PER_WRITE)) {
-    const regarding = view.getByUid('Pod', uid);
-    if (regarding === undefined) continue;
-    const one = recordEvent(view, {
-      kind: 'Pod',
-      regarding,
-      ...(event.container === '' ? {} : { fieldPath: `spec.containers{${event.container}}` }),
-      type: event.type,
-      reason: event.reason,
-      message: event.message,
-      component: 'skein-containers',
-      host: state.nodeName,
-      nowMs: ctx.clock.wallMs(),
-      uid: randomUuid(ctx.random),
-    });
-    if (one !== undefined) writes.set(one.object.metadata?.name ?? '', one);
-  }
-  if (writes.size === 0) return;
-  state.isWritingEvents = true;
-  ctx.run(
-    () => write([...writes.values()]),
-    (outcome) => ({ type: 'events-written', outcome }),
-  );
 }

@@ -8,7 +8,7 @@ import {
   readAllocation,
   resizeTransaction,
 } from '../../objects/scheduling/allocation.ts';
-import { queueEvent } from './containers-reporting.ts';
+import { queueEvent } from './containers-events.ts';
 import { flushSoon, RETRY_LIMIT_MS } from './containers-state.ts';
 import type { ContainersState, ActorContext, PodEntry } from './containers-state.ts';
 import type { ContainerDriver } from './driver/container-driver.ts';

@@ -29,6 +29,7 @@ import type { Prober } from './pod/prober.ts';
 import type { StartQueue } from './pod/start-queue.ts';
 import type { StaticPodSource } from './static/static-pod-source.ts';
 import type { StaticFile, UnreadFile } from './static/static-pod.ts';
+import type { DeletePod } from './pod-deletions.ts';
 
 export type ContainersMessage =
   | PodReport
@@ -48,6 +49,9 @@ export type ContainersMessage =
   | { readonly type: 'container-changed'; readonly status: ContainerStatus }
   | { readonly type: 'sandbox-lost'; readonly sandbox: PodSandbox }
   | { readonly type: 'flush' }
+  | { readonly type: 'flush-events' }
+  /** A new pod still has no sandbox. */
+  | { readonly type: 'first-status-due'; readonly uid: string }
   | {
       readonly type: 'written';
       readonly uids: readonly string[];
@@ -153,17 +157,30 @@ export interface ContainersState extends ContainersArgs {
   readonly dirty: Set<string>;
   /** When the first change that waits for a flush happened, on the monotonic clock. */
   unflushedSinceMs: number | undefined;
+  /** Whether a change waits that must not be paced, such as lost readiness. */
+  isUrgent: boolean;
+  /** The earliest time for a write of routine changes, on the monotonic clock. */
+  nextWriteMs: number;
   isWriting: boolean;
+  readonly deletePod: DeletePod;
   /** Whether deleted pods are being removed from the node's allocation record. */
   isFreeing: boolean;
   batchLimit: number;
   failures: number;
-  readonly pendingEvents: { readonly uid: string; readonly event: PodEventMessage }[];
+  readonly pendingEvents: PendingEvent[];
   isWritingEvents: boolean;
   wildcards: ReadonlyMap<string, readonly number[]>;
   readonly statics: Statics;
   shutdown?: ShutdownProgress;
   readonly stopWatching: readonly (() => void)[];
+}
+
+export interface PendingEvent {
+  /** The pod may be deleted before its Event is written. */
+  readonly regarding: Stored<'Pod'>;
+  readonly event: PodEventMessage;
+  /** By the monotonic clock. */
+  readonly queuedMs: number;
 }
 
 export interface ShutdownProgress {
@@ -216,7 +233,15 @@ export const hasEnded = ({ lifecycle }: PodEntry): boolean =>
   lifecycle.ending?.isAsked === true && lifecycle.sandbox.type === 'stopped';
 
 export function flushSoon(state: ContainersState, ctx: ActorContext): void {
+  state.isUrgent = true;
+  scheduleFlush(state, ctx);
+}
+
+/** Unless a change is urgent, a busy node waits for further ones. */
+export function scheduleFlush(state: ContainersState, ctx: ActorContext): void {
   const nowMs = ctx.clock.monotonicMs();
+  const pauseMs = state.isUrgent ? 0 : state.nextWriteMs - nowMs;
+  if (pauseMs > FLUSH_MS) return ctx.after('flush', pauseMs, { type: 'flush' });
   state.unflushedSinceMs ??= nowMs;
   if (nowMs - state.unflushedSinceMs < FLUSH_DELAY_LIMIT_MS)
     ctx.after('flush', FLUSH_MS, { type: 'flush' });

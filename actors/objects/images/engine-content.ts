@@ -14,6 +14,13 @@ export async function* singleChunk(bytes: Uint8Array): AsyncGenerator<Uint8Array
   yield bytes;
 }
 
+export interface Download {
+  readonly ref: string;
+  /** How many bytes have arrived. */
+  readonly offset: number;
+  readonly total: number;
+}
+
 /** Every method fails with `unsupported` if the engine does not expose its content, as with CRI-O. */
 export interface EngineContent {
   /** Errors: not-found. */
@@ -26,6 +33,8 @@ export interface EngineContent {
   ) => Promise<Result<void>>;
   /** Renames the image that was pulled as `from`. Resolves once the engine finds it under the new names. */
   readonly rename: (from: string, names: readonly string[]) => Promise<Result<void>>;
+  /** The blobs that the engine is downloading, for any image. Empty if it does not tell. */
+  readonly downloads?: () => Promise<readonly Download[]>;
   /** Discards a partly downloaded blob. Otherwise the engine resumes the download, even if the data is corrupt. */
   readonly forget: (digest: string) => Promise<void>;
 }

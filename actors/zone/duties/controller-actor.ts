@@ -23,6 +23,7 @@ import { repeatableRandom } from './repeatable-random.ts';
 import { failurePlan, recoveryWrites } from './sync-failure.ts';
 import { createWorkQueue, type WorkQueue } from './work-queue.ts';
 import { hasKeys, type Controller, type Moment, type Plan } from './controller.ts';
+import { pauseAfterWrite } from '../../objects/write-pace.ts';
 
 /** The number of concurrent writes, each for a different key. */
 const IN_FLIGHT: WindowLimits = { min: 1, max: 32, targetMs: TARGET_DELAY_MS.controller };
@@ -69,6 +70,8 @@ interface ControllerState {
   readonly tooLarge: Map<string, number>;
   /** The keys in their cooldown, and whether each has become due meanwhile. */
   readonly cooling: Map<string, boolean>;
+  /** The earliest time for the next write of each paced key, in the order of their last writes. */
+  readonly paces: Map<string, number>;
   /** The rest of `allKeys`, while some are not queued yet. */
   listing: Iterator<string> | undefined;
   readonly wake: () => void;
@@ -116,6 +119,7 @@ function start(args: ControllerArguments, ctx: ControllerContext): ControllerSta
     waiting: new Set(),
     tooLarge: new Map(),
     cooling: new Map(),
+    paces: new Map(),
     listing: listKeys(args),
     wake,
     unsubscribe,
@@ -271,9 +275,17 @@ function work(state: ControllerState, ctx: ControllerContext): void {
     const plan = decideOrReport(state, key, decide, ctx);
     if (plan === undefined) continue;
     const isUnfinished = (plan.requeueAfterMs ?? Infinity) < COOLDOWN_MS;
-    if (!isUnfinished && objects.view.objectsRead() - readBefore >= EXPENSIVE_OBJECTS) {
+    const isExpensive = objects.view.objectsRead() - readBefore >= EXPENSIVE_OBJECTS;
+    // A plan that creates objects may be one batch of many, so no pause follows it.
+    const isPaced =
+      controller.isPaced === true &&
+      plan.writes.length > 0 &&
+      plan.writes.every(({ type }) => type !== 'create');
+    const pauseMs = isPaced ? pauseAfterWrite(state.paces, key, ctx.clock.monotonicMs()) : 0;
+    const cooldownMs = isExpensive ? COOLDOWN_MS : pauseMs;
+    if (!isUnfinished && cooldownMs > 0) {
       state.cooling.set(key, false);
-      ctx.after(`cooled ${key}`, COOLDOWN_MS, { type: 'cooled', key });
+      ctx.after(`cooled ${key}`, cooldownMs, { type: 'cooled', key });
     }
     if (isEmpty(plan)) settle(state, key, plan.requeueAfterMs, ctx);
     else write(state, key, plan, decide, ctx);

@@ -51,6 +51,8 @@ export interface Controller {
   readonly writes: DutyRights;
   /** The controller starts once an object of these kinds exists. If absent, it always runs. */
   readonly awaits?: readonly KindId[];
+  /** Whether a key that is written often, as during a rollout, waits for further changes between its writes. */
+  readonly isPaced?: boolean;
   /** The kinds that the controller watches. */
   readonly kinds: WatchedKinds;
   /** The keys to reconcile after a change. */

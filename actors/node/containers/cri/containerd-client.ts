@@ -28,6 +28,8 @@ const root = protobuf.Root.fromJSON({
     ByName: { fields: { name: text(1), sync: { type: 'bool', id: 2 } } },
     Server: { fields: { pid: { type: 'uint64', id: 2 } } },
     Abort: { fields: { ref: text(1) } },
+    Ingest: { fields: { ref: text(3), offset: number(4), total: number(5) } },
+    Ingests: { fields: { statuses: { rule: 'repeated', type: 'Ingest', id: 1 } } },
     Info: { fields: { digest: text(1), size: number(2), labels: labels(5) } },
     InfoAnswer: { fields: { info: { type: 'Info', id: 1 } } },
     Read: { fields: { digest: text(1), offset: number(2), size: number(3) } },
@@ -67,6 +69,7 @@ const root = protobuf.Root.fromJSON({
 const CALLS = {
   server: ['introspection.v1.Introspection/Server', 'Empty', 'Server'],
   info: ['content.v1.Content/Info', 'ByDigest', 'InfoAnswer'],
+  ingests: ['content.v1.Content/ListStatuses', 'Empty', 'Ingests'],
   abort: ['content.v1.Content/Abort', 'Abort', 'Empty'],
   getImage: ['images.v1.Images/Get', 'ByName', 'ImageAnswer'],
   createImage: ['images.v1.Images/Create', 'ImageAnswer', 'ImageAnswer'],

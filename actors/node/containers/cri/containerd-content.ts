@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
-import type { EngineContent } from '../../../objects/images/engine-content.ts';
+import type { Download, EngineContent } from '../../../objects/images/engine-content.ts';
 import type { ContainerdClient, NamedImage } from './containerd-client.ts';
 import type { CriClient } from './cri-client.ts';
 
@@ -100,6 +100,12 @@ export function createContainerdContent(
         if (!known.ok) return known;
       }
       return containerd.call('deleteImage', { name: from, sync: false }).then(asDone);
+    },
+    downloads: async () => {
+      const response = await containerd.call('ingests', {});
+      return response.ok
+        ? (response.value as { readonly statuses: readonly Download[] }).statuses
+        : [];
     },
     forget: async (digest) => {
       for (const kind of INGEST_PREFIXES)

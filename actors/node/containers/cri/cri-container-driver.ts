@@ -41,7 +41,7 @@ import { directoryUsage } from '../volumes/disk/directory-usage.ts';
 import type { CriDependencies } from './engine-part.ts';
 import { createPodLogDirectories, type VarLog } from './var-log.ts';
 import { containerCgroups } from './fence/pod-processes.ts';
-import { readLimitCounters } from '../keeper/cgroup.ts';
+import { findCgroup, readLimitCounters } from '../keeper/cgroup.ts';
 import type { LimitUsage } from '../../../objects/containers/limit-counters.ts';
 
 export interface CriDriverOptions {
@@ -121,7 +121,8 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
   const client = createCriClient(options.socket, options.responseTimeoutMs);
   const containerd = createContainerdClient(options.socket);
   const fences = createPodFences(join(directory, 'deadlines'));
-  const groups = createPodCgroups(client);
+  let follower: EngineFollower | undefined;
+  const groups = createPodCgroups(client, findCgroup, () => follower?.engineRun());
   const table = createEngineTable({ client, owner, nodeAddress, fences, groups });
   const logs = join(directory, 'logs');
   const letGo = (name: LogName): DisposeFile => handOverTo(options.logInbox, logNameText(name));
@@ -157,7 +158,6 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
   };
   const streams = createEngineStreams(client, podCgroupOf);
   const statuses = (): readonly ContainerStatus[] => table.containers().map(({ status }) => status);
-  let follower: EngineFollower | undefined;
   let stopRotation = (): void => undefined;
   let handOverOutput = (): void => undefined;
 

@@ -19,10 +19,14 @@ const BACKOFF_FACTOR = 1.25;
  * again, less and less often.
  */
 const SETTLE_MS = { first: 2, most: 500, all: 30_000 } as const;
+/** A request to stop a container queries its status anyway. It has this long for that after the exit. */
+const STOP_RESPONSE_MS = 2_000;
 
 export interface EngineFollower {
   /** Signals that a container is about to exit. If the engine sends no events, the next relist then happens sooner. */
   readonly expect: () => void;
+  /** The same for as long as the engine has surely not restarted. Undefined while it sends no events. */
+  readonly engineRun: () => number | undefined;
   readonly stop: () => void;
 }
 
@@ -38,11 +42,13 @@ export function followEngine(
   let isStopped = false;
   let isAway = false;
   let events: 'none' | 'received' | 'unsupported' = 'none';
+  let subscriptions = 0;
   let stopEvents = (): void => undefined;
   let stopStandIn = (): void => undefined;
 
   const listen = (): void => {
     events = 'received';
+    subscriptions++;
     stopEvents = listenForExits(client, {
       exited: (id) => void settle(id).catch(() => undefined),
       ended: ({ code }) => {
@@ -52,6 +58,8 @@ export function followEngine(
     });
   };
   const settle = async (id: string): Promise<void> => {
+    const stop = table.stops.get(id);
+    if (stop !== undefined) await Promise.race([stop, pause(STOP_RESPONSE_MS, 0, { ref: false })]);
     let waitMs: number = SETTLE_MS.first;
     for (let askedMs = 0; askedMs < SETTLE_MS.all; askedMs += waitMs) {
       if ((await isShownEnded(table, id)) || isStopped) return;
@@ -94,6 +102,7 @@ export function followEngine(
       calmMs = RELIST_INTERVAL_MS.soon;
       scheduleRelist(calmMs);
     },
+    engineRun: () => (events === 'received' ? subscriptions : undefined),
     stop: () => {
       isStopped = true;
       clearTimeout(timer);
@@ -108,11 +117,13 @@ export function followEngine(
  * the table.
  */
 async function isShownEnded(table: EngineTable, id: string): Promise<boolean> {
-  if (table.sandboxes.get(id) !== undefined) {
+  const sandbox = table.sandboxes.get(id)?.sandbox;
+  if (sandbox !== undefined) {
+    if (sandbox.state !== 'ready') return true;
     const refreshed = await table.sandboxes.inspect(id);
     return !refreshed.ok || refreshed.value?.sandbox.state !== 'ready';
   }
-  if (table.container(id) === undefined) return true;
+  if ((table.container(id)?.status.state ?? 'exited') === 'exited') return true;
   const refreshed = await table.inspect(id);
   // A container that ends right after its start may still have the status `created`.
   return (

@@ -28,11 +28,15 @@ export interface EngineTable {
   readonly sandboxes: SandboxTable;
   /** Lists all sandboxes and containers of this peer, and queries the details of those that changed. */
   readonly refresh: () => Promise<Result<void>>;
+  /** Refreshes the table if the engine has a sandbox of this pod that the table lacks. */
+  readonly discoverPod: (uid: string) => Promise<Result<void>>;
   /** Refreshes the entry of one container; undefined when the engine does not have the container. */
   readonly inspect: (id: string) => Promise<Result<HeldContainer | undefined>>;
   readonly container: (id: string) => HeldContainer | undefined;
   /** Sorted by name, then by attempt. */
   readonly containers: () => readonly HeldContainer[];
+  /** The requests to stop a container that are under way, by its id. Each ends with a query for its status. */
+  readonly stops: Map<string, Promise<unknown>>;
   /** Adds a container that this peer has just created. */
   readonly add: (held: HeldContainer) => void;
   readonly forgetContainer: (id: string) => void;
@@ -140,24 +144,34 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
     });
     return queryEach(updates, ({ id, podSandboxId }) => inspect(id, podSandboxId));
   };
+  const refresh = async (): Promise<Result<void>> => {
+    // Containers that are created after the list request are missing from its response, but still exist.
+    const before = {
+      sandboxes: sandboxes.ids(),
+      containers: new Set(containers.keys()),
+    };
+    const [pods, instances] = await Promise.all([
+      client.call('ListPodSandbox', { filter }),
+      client.call('ListContainers', { filter }),
+    ]);
+    if (!pods.ok) return pods;
+    if (!instances.ok) return instances;
+    const taken = await sandboxes.take(pods.value.items, before.sandboxes);
+    return taken.ok ? takeContainers(instances.value.containers, before.containers) : taken;
+  };
 
   return {
     sandboxes,
+    stops: new Map(),
     inspect: (id) => inspect(id),
-    refresh: async () => {
-      // Containers that are created after the list request are missing from its response, but still exist.
-      const before = {
-        sandboxes: sandboxes.ids(),
-        containers: new Set(containers.keys()),
-      };
-      const [pods, instances] = await Promise.all([
-        client.call('ListPodSandbox', { filter }),
-        client.call('ListContainers', { filter }),
-      ]);
-      if (!pods.ok) return pods;
-      if (!instances.ok) return instances;
-      const taken = await sandboxes.take(pods.value.items, before.sandboxes);
-      return taken.ok ? takeContainers(instances.value.containers, before.containers) : taken;
+    refresh,
+    discoverPod: async (uid) => {
+      const labelSelector = { ...filter.labelSelector, [LABEL.podUid]: uid };
+      const listed = await client.call('ListPodSandbox', { filter: { labelSelector } });
+      if (!listed.ok) return listed;
+      return listed.value.items.every(({ id }) => sandboxes.get(id) !== undefined)
+        ? ok(undefined)
+        : refresh();
     },
     container: (id) => containers.get(id),
     containers: () => [...containers.values()].sort(byAttempt),

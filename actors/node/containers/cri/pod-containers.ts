@@ -80,6 +80,13 @@ export function createPodContainers(part: CriDependencies): PodContainers {
     return started.ok ? notHere(`container ${id}`) : started;
   };
 
+  const stop = async (id: string, graceMs: number): Promise<Result<void>> => {
+    const stopped = await requestStop(client, id, graceMs);
+    if (!stopped.ok && stopped.error.details['isSlow'] === true) return stopped;
+    const exited = await awaitExit(table, id);
+    return exited.ok || stopped.ok || stopped.error.code === 'not-found' ? exited : stopped;
+  };
+
   return {
     create: async (config) => {
       const { podUid, name, attempt } = config;
@@ -138,10 +145,9 @@ export function createPodContainers(part: CriDependencies): PodContainers {
       const held = table.container(id);
       if (held === undefined) return notHere(`container ${id}`);
       if (held.status.state !== 'running') return ok(undefined);
-      const stopped = await requestStop(client, id, graceMs);
-      if (!stopped.ok && stopped.error.details['isSlow'] === true) return stopped;
-      const exited = await awaitExit(table, id);
-      return exited.ok || stopped.ok || stopped.error.code === 'not-found' ? exited : stopped;
+      const stopping = stop(id, graceMs).finally(() => table.stops.delete(id));
+      table.stops.set(id, stopping);
+      return stopping;
     },
     resize: async (id, resources, podCpuShares) => {
       const held = table.container(id);

@@ -21,7 +21,7 @@ const NAME_TIMEOUT_MS = 120_000;
 /** Cgroups are named by their path, as in `PodConfig`. */
 export interface PodCgroups {
   /**
-   * The engine's name for the cgroup of a new sandbox. The engine is asked each time, since a restart may change its
+   * The engine's name for the cgroup of a new sandbox. The engine is asked again after a restart, which may change its
    * cgroup driver. Waits for an unresponsive engine, because a pod with a wrong cgroup name cannot start.
    */
   readonly name: (path: string | undefined) => Promise<Result<string | undefined>>;
@@ -44,17 +44,25 @@ export interface PodCgroups {
   readonly remove: (path: string | undefined) => Promise<void>;
 }
 
-/** `find` returns the directory of a cgroup that exists. */
+/** `find` returns the directory of a cgroup that exists. `engineRun` is that of the engine's follower. */
 export function createPodCgroups(
   client: Pick<CriClient, 'call'>,
   find: (path: string) => string | undefined = findCgroup,
+  engineRun: () => number | undefined = () => undefined,
 ): PodCgroups {
   const asking = createSingleFlight<Result<boolean>>();
   /** The number of OOM kills already reported, by cgroup path. */
   const reportedKills = new Map<string, number>();
+  let known: { readonly run: number; readonly answer: Result<boolean> } | undefined;
   /** Many pods start at once and share one query; a caller with a longer timeout sends its own query. */
   const askSystemd = (limitMs?: number): Promise<Result<boolean>> =>
-    asking(String(limitMs), () => usesSystemd(client, limitMs));
+    asking(String(limitMs), async () => {
+      const run = engineRun();
+      if (known !== undefined && known.run === run) return known.answer;
+      const answer = await usesSystemd(client, limitMs);
+      if (answer.ok && run !== undefined) known = { run, answer };
+      return answer;
+    });
   const existing = (path: string): readonly string[] =>
     [path, systemdPathOf(path)].filter((one) => find(one) !== undefined);
   /** The cgroup that exists shows the pod's driver. If both or neither exist, the engine's current driver counts. */

@@ -140,8 +140,8 @@ export function createPodSandboxes(
     },
     stop,
     remove: async (uid) => {
-      // The table is refreshed first, so that containers that this peer has not seen yet are removed too.
-      const seen = await table.refresh();
+      // A request that has timed out may have created a sandbox after all.
+      const seen = await table.discoverPod(uid);
       if (!seen.ok) return seen;
       const stopped = await stop(uid);
       if (!stopped.ok) return stopped;

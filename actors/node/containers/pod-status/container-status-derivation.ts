@@ -113,11 +113,13 @@ function stateOf(
 /** For a pod with init containers, Kubernetes shows PodInitializing for all waiting containers. */
 function waitingFor(
   { containers, sandbox }: PodLifecycle,
-  { role }: ContainerLifecycle,
+  { role, run }: ContainerLifecycle,
 ): NonNullable<ContainerState['waiting']> {
   const isSettingUp = role !== 'ephemeral' && containers.some(isSetUp);
   return {
     reason: isSettingUp ? 'PodInitializing' : 'ContainerCreating',
+    ...(run.type === 'pulling' &&
+      run.progress !== undefined && { message: `Pulling image "${run.image}": ${run.progress}` }),
     ...(sandbox.type === 'failed' ? { message: sandbox.message } : {}),
   };
 }

@@ -78,19 +78,19 @@ export function messagesOfEvent(
     case 'probed': {
       // A probe fails when its container exits, which says nothing about its health.
       const run = life.containers.find(({ name }) => name === event.name)?.run;
-      return run?.type === 'running' && run.id === event.id ? messagesOfProbe(event) : [];
+      return run?.type === 'running' && run.id === event.id ? messagesOfProbe(life, event) : [];
     }
     default:
       return [];
   }
 }
 
-function messagesOfProbe({
-  kind,
-  name,
-  outcome,
-}: Extract<PodEvent, { type: 'probed' }>): readonly PodEventMessage[] {
-  if (outcome === undefined) return [];
+function messagesOfProbe(
+  { containers }: PodLifecycle,
+  { kind, name, outcome }: Extract<PodEvent, { type: 'probed' }>,
+): readonly PodEventMessage[] {
+  const { earlyRetries } = containers.find((one) => one.name === name)?.probes[kind] ?? {};
+  if (outcome === undefined || earlyRetries !== undefined) return [];
   const probe = `${kind[0]!.toUpperCase()}${kind.slice(1)} probe`;
   if (typeof outcome === 'string')
     return [warning('Unhealthy', `${probe} failed: ${outcome}`, name)];

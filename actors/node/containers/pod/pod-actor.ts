@@ -27,6 +27,7 @@ import { probeTarget } from './prober.ts';
 import { missingPullSecrets } from '../../../objects/images/pull-credentials.ts';
 import type { ProbeOutcome } from './probe-result.ts';
 import { withTerminationMessage } from './termination-message.ts';
+import { withPullProgress } from './pull-progress.ts';
 
 export type PodMessage =
   /** The Pod object has changed; its uid is the same. */
@@ -150,7 +151,18 @@ function perform(state: PodState, action: PodAction, ctx: ActorContext): void {
     case 'pull-image':
       for (const eventMessage of messagesOfSecrets(missingPullSecrets(pod, state.objects)))
         reportEvents(state, eventMessage);
-      return answer(ctx, () => pullImage(state, action, ctx.clock), refusedBy(action.name));
+      return answer(
+        ctx,
+        () =>
+          withPullProgress(
+            pullImage(state, action, ctx.clock),
+            driver.images?.content,
+            ctx.clock,
+            (progress) =>
+              ctx.self.tell(happened({ type: 'pull-progressed', name: action.name, progress })),
+          ),
+        refusedBy(action.name),
+      );
     case 'start':
       return answer(ctx, () => launchContainer(state, action), refusedBy(action.name));
     case 'run-hook': {

@@ -9,7 +9,7 @@ import type { HeldImage, PulledImage } from '../../../objects/images/image-store
 import { beginProbes, interrupted, renewed, runOf } from './pod-adoption.ts';
 import { awaitedImage, graceMsOf, isInterrupted, specOf } from './pod-state.ts';
 import type { ContainerLifecycle, Ending, HookKind, PodLifecycle, StopOrder } from './pod-state.ts';
-import { afterProbe, type ProbeKind } from './probe-state.ts';
+import { afterProbe, afterReadinessProbe, type ProbeKind } from './probe-state.ts';
 import type { ProbeOutcome } from './probe-result.ts';
 import { backoffAfterRestart, waitAfterRefusal } from './restart-backoff.ts';
 
@@ -32,6 +32,7 @@ export type PodEvent =
       readonly name: string;
       readonly image: HeldImage | undefined;
     }
+  | { readonly type: 'pull-progressed'; readonly name: string; readonly progress: string }
   | {
       readonly type: 'image-pulled';
       readonly name: string;
@@ -153,7 +154,15 @@ export function afterEvent(
 
 type Answer = Extract<
   PodEvent,
-  { type: 'image-found' | 'image-pulled' | 'container-refused' | 'hook-ended' | 'probed' }
+  {
+    type:
+      | 'image-found'
+      | 'pull-progressed'
+      | 'image-pulled'
+      | 'container-refused'
+      | 'hook-ended'
+      | 'probed';
+  }
 >;
 
 /** Handles the answer to a request for one container; answers to outdated requests are ignored. */
@@ -179,6 +188,10 @@ function afterAnswer(
       if (problem !== undefined) return refused(pod, container, problem, nowMs);
       return found(pod, container, event.image!);
     }
+    case 'pull-progressed':
+      return run.type === 'pulling'
+        ? { ...container, run: { ...run, progress: event.progress } }
+        : container;
     case 'image-pulled':
       return run.type === 'pulling' ? found(pod, container, event.image) : container;
     case 'container-refused':
@@ -190,7 +203,8 @@ function afterAnswer(
       const probe = spec?.[`${event.kind}Probe`];
       if (state === undefined || probe === undefined) return container;
       if (run.type !== 'running' || run.id !== event.id) return container;
-      const next = afterProbe(state, probe, event.outcome, nowMs);
+      const after = event.kind === 'readiness' ? afterReadinessProbe : afterProbe;
+      const next = after(state, probe, event.outcome, nowMs);
       return { ...container, probes: { ...container.probes, [event.kind]: next } };
     }
     default:

@@ -102,7 +102,12 @@ export type ContainerRun =
    */
   | { readonly type: 'finding'; readonly image: string }
   /** The image must be pulled; `isAsked` is whether the pull was requested from the driver. */
-  | { readonly type: 'pulling'; readonly image: string; readonly isAsked: boolean }
+  | {
+      readonly type: 'pulling';
+      readonly image: string;
+      readonly isAsked: boolean;
+      readonly progress?: string;
+    }
   /** The image is on this machine. Once the container's own image (`image`) is found, the container can be created. */
   | { readonly type: 'found'; readonly image?: HeldImage }
   /** The driver was asked to create and start the container. */

@@ -23,7 +23,12 @@ export interface ProbeState {
   readonly isProbing: boolean;
   /** The message of the last failure. */
   readonly message: string;
+  /** How many early retries have been scheduled. Undefined before the first result, and once they are over. */
+  readonly earlyRetries?: number | undefined;
 }
+
+/** A new container that does not listen yet is tried again soon. These attempts are neither counted nor reported. */
+const EARLY_RETRIES = { limit: 30, intervalMs: 100 } as const;
 
 export function periodMs(probe: Probe): number {
   return Math.max(1, probe.periodSeconds ?? 10) * 1_000;
@@ -46,6 +51,27 @@ export function beginProbe(probe: Probe, startedAtMs: number): ProbeState {
 
 export function markProbing(state: ProbeState): ProbeState {
   return { ...state, isProbing: true };
+}
+
+/** As `afterProbe`, with early retries for a probe of a TCP port, which costs the program nothing. */
+export function afterReadinessProbe(
+  state: ProbeState,
+  probe: Probe,
+  outcome: ProbeOutcome,
+  nowMs: number,
+): ProbeState {
+  const { earlyRetries = 0, verdict, failures, successes } = state;
+  const next = afterProbe(state, probe, outcome, nowMs);
+  const isFirst = verdict === 'unknown' && failures + successes === 0;
+  const isEarly = (isFirst || earlyRetries > 0) && earlyRetries < EARLY_RETRIES.limit;
+  if (!isEarly || probe.tcpSocket === undefined || typeof outcome !== 'string')
+    return next.earlyRetries === undefined ? next : { ...next, earlyRetries: undefined };
+  return {
+    ...(isFirst ? next : state),
+    isProbing: false,
+    earlyRetries: earlyRetries + 1,
+    nextAtMs: nowMs + EARLY_RETRIES.intervalMs,
+  };
 }
 
 /** The state after a result at `nowMs`. */

@@ -334,6 +334,7 @@ export const deploymentController = (store: Pick<Store, 'view' | 'watch'>): Cont
     Deployment: ['update-metadata', 'update-status'],
     ReplicaSet: ['create', 'update', 'delete'],
   },
+  isPaced: true,
   kinds: ['Deployment', 'ReplicaSet', 'Pod'],
   keysOf,
   watchRecords: (view, concerned) => watchDistribution(store, view, concerned),

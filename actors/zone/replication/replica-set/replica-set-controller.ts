@@ -270,6 +270,7 @@ const controllerFor = (name: string, kind: SetKind): Controller => ({
     ResourceQuota: ['update-status'],
   },
   ...(kind === 'ReplicationController' && { awaits: [kind] }),
+  isPaced: true,
   kinds: [kind, 'Pod', 'ResourceQuota'],
   keysOf: (change, view) => {
     const { namespace, name: changed } = change.key;

@@ -6,6 +6,9 @@ import { allocationKey, readAllocation } from '../../../../actors/objects/schedu
 import { conditionOf, createWorld, isRunning, markDeleted } from './containers-world.ts';
 import type { World } from './containers-world.ts';
 
+/** Events that are no warnings are written within this time. */
+const EVENTS_MS = 2_100;
+
 describe('the containers actor', () => {
   let world: World;
   beforeEach(() => {
@@ -48,6 +51,7 @@ describe('the containers actor', () => {
         world.objects.write([{ type: old ? 'update' : 'create', kind: 'Node', object }]),
       );
     };
+    await world.pass(EVENTS_MS);
     await setNode('Unknown');
     await world.edit('web', ({ status }) => {
       const ready = status!.conditions!.find(({ type }) => type === 'Ready')!;
@@ -431,7 +435,7 @@ describe('the containers actor', () => {
       containers: [{ name: 'main', image: 'n', command: ['simulate'], readinessProbe: probe }],
     });
     await world.until(() => conditionOf(world.pod('web'), 'Ready') === 'True');
-    await world.pass(1_000);
+    await world.pass(EVENTS_MS);
     const writes = world.store.proposed.length;
     await world.pass(60_000);
     assert.equal(world.store.proposed.length, writes);
@@ -505,7 +509,7 @@ describe('the containers actor', () => {
     assert.deepEqual([serving.includes(false), serving.at(-1)], [true, true]);
     assert.equal(world.pod('web')?.status?.containerStatuses?.[0]?.restartCount, 1);
     assert.deepEqual([world.host.running().length, world.host.heldAddresses()], [1, 1]);
-    await world.pass(1_000);
+    await world.pass(EVENTS_MS);
     const said = world.objects.view.list('Event').find(({ reason }) => reason === 'SandboxChanged');
     assert.equal(said?.message, 'Pod sandbox changed, it will be killed and re-created.');
   });

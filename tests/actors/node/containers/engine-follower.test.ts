@@ -19,7 +19,8 @@ describe('an engine that sends an exit event', () => {
     await new Promise<void>((done) => {
       const table = {
         sandboxes: { get: () => undefined },
-        container: () => ({}),
+        container: () => ({ status: { state: 'created' } }),
+        stops: new Map(),
         refresh: async () => ok(undefined),
         inspect: async () => {
           const state = states[shown.length] ?? 'exited';
