@@ -3,11 +3,12 @@
 //
 //   each: packages, firewall --> the first creates a zone, if there is none --> the others join --> members restart
 
+import { groupBy } from '../../runtime/index.ts';
 import type { Session } from '../client/session.ts';
 import { refused } from '../shell/failure.ts';
 import type { Arguments } from '../shell/flags.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import { addressFlags, nameOf, staleAddressNote } from './add-plan.ts';
+import { addressFlags, nameOf, peerPortsOf, staleAddressNote } from './add-plan.ts';
 import { joinAddress, type Target } from './add-target.ts';
 import type { Inspected } from './inspection.ts';
 import type { Installer } from './installer.ts';
@@ -82,7 +83,13 @@ function noteKeptFlags({ installer, passed, reconfigures }: Addition, machine: I
 
 /** Installs packages and opens firewalls, and starts or stops no peer. On a member it also checks the new flags. */
 export async function prepareMachines(addition: Addition): Promise<void> {
-  const { installer, members, newcomers, findRelease, isReturning } = addition;
+  const { installer, members, newcomers, findRelease, isReturning, passed } = addition;
+  for (const [architecture, machines] of groupBy(newcomers, (one) => one.architecture))
+    await installer.share(
+      machines,
+      await findRelease(architecture),
+      (one) => peerPortsOf(one, passed).mesh,
+    );
   await installer.each([...members, ...newcomers], async (machine) => {
     const isMember = members.includes(machine);
     if (isMember || isReturning(machine)) noteKeptFlags(addition, machine);

@@ -22,7 +22,8 @@ import {
 } from './add-steps.ts';
 import { findTarget, peerAddresses } from './add-target.ts';
 import { currentCluster, type ClusterChoice } from './current-cluster.ts';
-import { inspect, OWN_SKEIN, removeUpload, type Inspected } from './inspection.ts';
+import { inspect, OWN_SKEIN, type Inspected } from './inspection.ts';
+import { removeUpload } from './release-transfer.ts';
 import { createInstaller, type Installer } from './installer.ts';
 import { inspectAll } from './machine-list.ts';
 import { checkPorts, type PortCheck } from './port-check.ts';

@@ -1,15 +1,12 @@
-// Finds out over SSH what a machine is and which peer it has, and sends it an executable.
+// Finds out over SSH what a machine is and which peer it has.
 
 import { FOUNDER_MARK, PROGRAM } from './service/service-program.ts';
 import { UNIT_FILE } from './service/systemd.ts';
 import { refused } from '../shell/failure.ts';
 import { PORT_CHECK_UNIT } from './port-probes.ts';
-import type { Release } from './releases.ts';
 import type { Remote } from './ssh.ts';
 import type { PeerStatusOfAnyRelease } from '../client/api/health-resources.ts';
 
-/** Beside the program, because temporary directories are often mounted with noexec. */
-const UPLOAD = `${PROGRAM}.upload`;
 /** For the executable, and the packages that it installs. */
 const FREE_KIB_LIMIT = 1 << 20;
 
@@ -107,21 +104,3 @@ export const inspect = async (remote: Remote): Promise<Inspected> => ({
   remote,
   ...parseInspection(await remote.run(INSPECT)),
 });
-
-/** Resolves with the path of the release's executable on the machine. It is sent unless it is installed. */
-export async function sendRelease(
-  { remote, digest }: Inspected,
-  release: Release,
-  progress: (text: string) => void,
-): Promise<string> {
-  if (digest === release.digest) return PROGRAM;
-  progress(`sending Skein ${release.version} for ${release.architecture}`);
-  const check = `echo '${release.digest.replace('sha256:', '')}  ${UPLOAD}' | sha256sum --check --quiet >&2`;
-  await remote.run(`rm -f ${UPLOAD}; gzip -d > ${UPLOAD}; ${check}; chmod 755 ${UPLOAD}`, {
-    input: release.compressed,
-  });
-  return UPLOAD;
-}
-
-export const removeUpload = ({ remote }: Inspected): Promise<unknown> =>
-  remote.run(`rm -f ${UPLOAD}`).catch(() => undefined);

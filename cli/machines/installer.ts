@@ -5,13 +5,14 @@ import { mapConcurrently } from '../../runtime/index.ts';
 import { asFailure } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { nameOf } from './add-plan.ts';
-import { OWN_SKEIN, sendRelease, type Inspected } from './inspection.ts';
+import { OWN_SKEIN, type Inspected } from './inspection.ts';
 import { mergeNotes, parseReport, STEP, type InstallationReport } from './installation-report.ts';
 import { CONCURRENCY } from './machine-list.ts';
 import { startProgress } from './machine-progress.ts';
 import type { Release } from './releases.ts';
 import { PROGRAM } from './service/service-program.ts';
 import { quote } from './ssh.ts';
+import { sendRelease, shareRelease, UPLOAD, type Sharing } from './release-transfer.ts';
 
 interface MachineState {
   program: string;
@@ -29,6 +30,12 @@ export interface Installer {
   readonly showWait: (machine: Inspected, text: string) => void;
   readonly note: (machine: Inspected, text: string) => void;
   readonly setOutcome: (machine: Inspected, text: string) => void;
+  /** Lets machines copy the release from each other as far as they can, so that `send` has less to do. */
+  readonly share: (
+    machines: readonly Inspected[],
+    release: Release,
+    portOf: Sharing['portOf'],
+  ) => Promise<void>;
   /** Later runs use this release instead of the installed one. */
   readonly send: (machine: Inspected, release: Release) => Promise<void>;
   readonly install: (machine: Inspected, flags: readonly string[], input?: string) => Promise<void>;
@@ -81,9 +88,16 @@ export function createInstaller(terminal: Terminal, machines: readonly Inspected
     note: (machine, text) => void stateOf(machine).notes.push(text),
     setOutcome: (machine, text) => void (stateOf(machine).outcome = text),
     reportOf: (machine) => stateOf(machine).report,
-    send: async (machine, release) => {
+    share: async (some, release, portOf) => {
       progress.announce(`Installing Skein ${release.version}.`);
-      stateOf(machine).program = await sendRelease(machine, release, (text) => show(machine, text));
+      for (const machine of await shareRelease(some, release, { terminal, portOf, show }))
+        stateOf(machine).program = UPLOAD;
+      terminal.interrupted.throwIfAborted();
+    },
+    send: async (machine, release) => {
+      const state = stateOf(machine);
+      if (state.program !== UPLOAD)
+        state.program = await sendRelease(machine, release, (text) => show(machine, text), true);
     },
     install: async (machine, flags, input = '') => {
       const state = stateOf(machine);

@@ -34,11 +34,12 @@ export async function probeFrom<T extends Probe>(
   return probes.filter((_, index) => lines.includes(`reached ${index}`));
 }
 
-/** Resolves with whether the machine sends the greeting at all of these ports. */
+/** Resolves with whether the machine sends the greeting at all of these ports. The script `serve` goes on after it. */
 export async function startListeners(
   remote: Remote,
   ports: readonly number[],
   greeting: string,
+  serve: string = 'true',
 ): Promise<boolean> {
   const listen = ports.map((port) => `--listen=${port}`).join(' ');
   const isUp = ports
@@ -46,7 +47,7 @@ export async function startListeners(
     .join(' && ');
   const output = await remote.run(
     `systemd-run --quiet --collect --unit=${PORT_CHECK_UNIT} --property=RuntimeMaxSec=${LISTENER_TIMEOUT_SECONDS} ` +
-      `systemd-socket-activate --accept --inetd ${listen} echo ${quote(greeting)} 2> /dev/null || true\n` +
+      `systemd-socket-activate --accept --inetd ${listen} sh -c ${quote(`echo ${quote(greeting)}; ${serve}`)} 2> /dev/null || true\n` +
       `for try in $(seq 30); do if ${isUp}; then echo listening; break; fi; systemctl -q is-active ${PORT_CHECK_UNIT} || break; sleep 0.1; done`,
   );
   return /^listening$/m.test(output);

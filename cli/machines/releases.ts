@@ -19,6 +19,9 @@ import { findMember } from './executable/tar-member.ts';
 /** In an archive. The folder's name has the version. */
 const EXECUTABLE = /^(?:\.\/)?skein-([^/]+)\/skein$/;
 
+/** Parts are compressed on several cores, and gzip reads them as one file. */
+const PART_BYTES = 8 << 20;
+
 const archiveName = (version: string, architecture: string): string =>
   `skein-${version}-linux-${architecture}.tar.gz`;
 
@@ -39,7 +42,14 @@ async function releaseOf(executable: Buffer, version: string, shown: string): Pr
   const architecture = architectureOf(executable);
   if (architecture === undefined)
     throw refused(`${shown} has no Linux executable for x64 or arm64.`);
-  const compressed = await promisify(gzip)(executable, { level: 1 });
+  const starts = Array.from(
+    { length: Math.ceil(executable.length / PART_BYTES) },
+    (_, index) => index * PART_BYTES,
+  );
+  const parts = starts.map((start) =>
+    promisify(gzip)(executable.subarray(start, start + PART_BYTES), { level: 2 }),
+  );
+  const compressed = Buffer.concat(await Promise.all(parts));
   return { version, architecture, digest: digestOf(executable), compressed };
 }
 

@@ -6,6 +6,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { connect as connectTcp } from 'node:net';
 import { resolve as resolvePath } from 'node:path';
 import { createInterface } from 'node:readline';
+import { pipeline } from 'node:stream';
 import type { HostPort } from '../../mesh/index.ts';
 import { portsOf, type CommandPorts } from '../client/command-ports.ts';
 import { askHidden } from '../shell/confirmation.ts';
@@ -18,6 +19,7 @@ const SSH_FAILED = 255;
 /** sudo and non-login shells may lack some of these. */
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const ERROR_LINES = 6;
+const PART_BYTES = 1 << 20;
 /** Also for the connections that machines try to each other. */
 export const REACH_TIMEOUT_MS = 4_000;
 
@@ -26,6 +28,8 @@ export interface RunOptions {
   readonly input?: string | Buffer;
   /** Gets each line of the standard output as it arrives. */
   readonly onLine?: (line: string) => void;
+  /** Gets the number of bytes of the input that have been sent so far. */
+  readonly onSent?: (bytes: number) => void;
 }
 
 export interface Remote {
@@ -88,10 +92,17 @@ interface Exit {
   readonly stderr: string;
 }
 
+function* partsOf(input: Buffer, onSent: RunOptions['onSent']): Generator<Buffer> {
+  for (let start = 0; start < input.length; start += PART_BYTES) {
+    onSent?.(start);
+    yield input.subarray(start, start + PART_BYTES);
+  }
+}
+
 function ssh(
   args: readonly string[],
   terminal: Terminal,
-  { input = '', onLine }: RunOptions = {},
+  { input = '', onLine, onSent }: RunOptions = {},
 ): Promise<Exit> {
   return new Promise((resolve, reject) => {
     // Prompts for passwords and host keys use the controlling terminal, not these pipes.
@@ -103,7 +114,7 @@ function ssh(
       onLine?.(line);
     });
     // A script that fails early does not read its input, and its exit code says why.
-    child.stdin.on('error', () => undefined).end(input);
+    pipeline(partsOf(Buffer.from(input), onSent), child.stdin, () => undefined);
     child.on('error', (error: NodeJS.ErrnoException) =>
       reject(
         error.code === 'ENOENT'

@@ -1,7 +1,7 @@
 // Upgrades a zone from machine to machine over SSH, for peers of releases that cannot upgrade themselves.
 
 import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
-import { removeUpload, sendRelease } from './inspection.ts';
+import { removeUpload, sendRelease } from './release-transfer.ts';
 import { inspectAll, progressPrinter } from './machine-list.ts';
 import type { Release } from './releases.ts';
 import { apiSponsor } from './sponsor.ts';

@@ -35,8 +35,21 @@ describe('the tutorial of a first cluster', function () {
     assert.match(commands[2]!, /^curl /);
   });
 
-  it('works as written, and ends with a cluster that passes its probe', () =>
-    followFirstTutorial(site()));
+  it('works as written, and ends with a cluster that passes its probe', async () => {
+    const chain = 'add chain inet sent out { type filter hook output priority 0; }';
+    await onLaptop(
+      `nft 'add table inet sent; ${chain}; add rule inet sent out tcp dport 22 counter'`,
+    );
+    await followFirstTutorial(site());
+  });
+
+  it('has uploaded at most 60 MB for all machines together', async () => {
+    const [, bytes] = /bytes (\d+)/.exec(await onLaptop('nft list table inet sent'))!;
+    process.stdout.write(`      ${bytes} bytes\n`);
+    assert.ok(Number(bytes) > 1e6 && Number(bytes) <= 60e6, `${bytes} bytes`);
+    for (const name of MACHINES)
+      await site().machine(name).run('! ls /usr/local/bin/skein.upload*');
+  });
 
   it('has nothing to install when it is upgraded to the same program', async () => {
     const output = await onLaptop('skein upgrade apply');
