@@ -36,7 +36,7 @@ export async function runOnLaptop(site: Site, script: string): Promise<string> {
   return output;
 }
 
-export async function prepareComposeSite(site: Site): Promise<void> {
+export async function prepareComposeSite(site: Site, archive?: string): Promise<void> {
   const [first, ...others] = MACHINES.map((name) => site.machine(name));
   const install = 'tar -xzf skein-*.tar.gz --strip-components=1; ./skein install';
   const [, joining] = /^ +\.\/skein install (.+)$/m.exec(await first!.run(install))!;
@@ -44,10 +44,14 @@ export async function prepareComposeSite(site: Site): Promise<void> {
   await first!.run(
     `skein annotate ingressclass skein acme.skein.dev/server=${ACME_DIRECTORY} acme.skein.dev/terms=agreed`,
   );
-  await prepareLaptop(site);
+  await prepareLaptop(site, archive);
 }
 
-export async function prepareLaptop(site: Site): Promise<void> {
+/** Default: the archive of this checkout. */
+export async function prepareLaptop(site: Site, archive?: string): Promise<void> {
   writeOnLaptop(site, buildahFiles(site.laptopHome));
-  await runOnLaptop(site, `tar -xzf ${await currentArchive()} --strip-components=1 -C bin`);
+  await runOnLaptop(
+    site,
+    `tar -xzf ${archive ?? (await currentArchive())} --strip-components=1 -C bin`,
+  );
 }

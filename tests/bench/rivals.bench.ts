@@ -1,26 +1,31 @@
-// Skein, Kubernetes and Docker Swarm as whole systems, each on three machines with containerd. Needs root on Debian.
+// Skein, its last release, Kubernetes, Docker Swarm and Nomad, each on three machines with containerd. Needs root on Debian.
 //
-//   node dist/tests/bench/rivals.bench.js [--only skein,kubernetes,swarm] [--rounds 3] [--settle-seconds 30]
-//     [--idle-seconds 60] [--program FILE]
+//   node dist/tests/bench/rivals.bench.js [--only skein,0.4.0,kubernetes,swarm,nomad] [--rounds 3]
+//     [--settle-seconds 30] [--idle-seconds 60] [--program FILE]
 //
 // The orchestrators take turns, and each round cuts the power of another machine. --program names the executable of
 // `npm run package` by default, and also takes a build's dist/program/skein.js.
 
 import { existsSync } from 'node:fs';
 import { loadavg } from 'node:os';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { fetchFromCondaForge } from '../clients/clients.ts';
 import { machineTrouble } from '../containerd/machine.ts';
+import { releasedExecutable } from '../e2e/released-build.ts';
 import { kubernetesOrchestrator } from './rivals/kubernetes.ts';
+import { nomadOrchestrator } from './rivals/nomad.ts';
 import type { Orchestrator } from './rivals/orchestrator.ts';
 import { runRound } from './rivals/round.ts';
 import { skeinOrchestrator } from './rivals/skein.ts';
 import { swarmOrchestrator } from './rivals/swarm.ts';
 import { formatTable, type Figures } from './rivals/table.ts';
 
+const NOMAD = 'nomad=1.11.3';
+
 const { values: options } = parseArgs({
   options: {
-    only: { type: 'string', default: 'skein,kubernetes,swarm' },
+    only: { type: 'string', default: 'skein,0.4.0,kubernetes,swarm,nomad' },
     rounds: { type: 'string', default: '3' },
     'settle-seconds': { type: 'string', default: '30' },
     'idle-seconds': { type: 'string', default: '60' },
@@ -31,7 +36,10 @@ const { values: options } = parseArgs({
 async function orchestratorNamed(name: string): Promise<Orchestrator> {
   if (name === 'kubernetes') return kubernetesOrchestrator();
   if (name === 'swarm') return swarmOrchestrator();
-  if (name !== 'skein') throw new Error(`--only takes skein, kubernetes and swarm, not ${name}`);
+  if (name === 'nomad') return nomadOrchestrator(join(await fetchFromCondaForge([NOMAD]), 'nomad'));
+  if (name === '0.4.0') return skeinOrchestrator(await releasedExecutable(name));
+  if (name !== 'skein')
+    throw new Error(`--only takes skein, 0.4.0, kubernetes, swarm and nomad, not ${name}`);
   if (!existsSync(options.program))
     throw new Error(`there is no ${options.program}: run \`npm run package\` first`);
   return skeinOrchestrator(resolve(options.program));

@@ -100,6 +100,17 @@ export async function releasedArchive(version: Exclude<ReleasedVersion, '0.1.0'>
   return join(home, name);
 }
 
+/** The path of the single executable in a release's archive. */
+export async function releasedExecutable(
+  version: Exclude<ReleasedVersion, '0.1.0'>,
+): Promise<string> {
+  const archive = await releasedArchive(version);
+  const home = await cached(`executable-${version}`, (folder) =>
+    run(folder, 'tar', '-xzf', archive, '--strip-components=1'),
+  );
+  return join(home, 'skein');
+}
+
 /** The path of this checkout's archive for this machine, packaged again after each build or change of a script. */
 export function currentArchive(): Promise<string> {
   const { version } = JSON.parse(readFileSync('package.json', 'utf8')) as { version: string };

@@ -2,32 +2,14 @@
 
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { launch, write } from '../../conformance/kubelet/kubernetes-programs.ts';
 import type { Machine } from '../../containerd/machine.ts';
-import { missingPackages } from '../../debian-packages.ts';
-import { untilSucceeds } from './observer.ts';
-import { runOn, type Orchestrator } from './orchestrator.ts';
+import { docker, expectDocker, startDocker } from './docker.ts';
+import type { Orchestrator } from './orchestrator.ts';
 
-const hostOf = ({ directory }: Machine): string => `unix://${join(directory, 'docker.sock')}`;
-
-const docker = (machine: Machine, ...words: string[]): Promise<string> =>
-  runOn(machine, ['docker', `--host=${hostOf(machine)}`, ...words]);
-
-async function startDaemon(machine: Machine, disk: string): Promise<void> {
-  const at = (name: string): string => join(machine.directory, name);
-  mkdirSync(at('docker'));
-  symlinkSync(disk, at('docker/swarm'));
-  launch(machine, ['dockerd'], {
-    'config-file': write(machine, 'daemon.json', {}),
-    containerd: machine.socket,
-    'data-root': at('docker'),
-    'exec-root': at('docker-run'),
-    pidfile: at('docker.pid'),
-    host: hostOf(machine),
-    // A test sandbox may not lower it.
-    'oom-score-adjust': 0,
-  });
-  await untilSucceeds(() => docker(machine, 'version'));
+function startDaemon(machine: Machine, disk: string): Promise<void> {
+  mkdirSync(join(machine.directory, 'docker'));
+  symlinkSync(disk, join(machine.directory, 'docker/swarm'));
+  return startDocker(machine);
 }
 
 /** As in a Deployment of 30 with the default strategy: eight at a time, and the new container starts first. */
@@ -39,8 +21,7 @@ const LIKE_A_DEPLOYMENT = [
 ];
 
 export function swarmOrchestrator(): Orchestrator {
-  const missing = missingPackages([{ name: 'docker.io', holds: '/usr/sbin/dockerd' }]);
-  if (missing !== undefined) throw new Error(missing);
+  expectDocker();
   const services = new Set<string>();
   return {
     needsPodRoutes: false,
