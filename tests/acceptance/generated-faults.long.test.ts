@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { createSeededRandom, mapConcurrently } from '../../runtime/index.ts';
 import { setTimeout as delay } from 'node:timers/promises';
+import { inspect } from 'node:util';
 import { MACHINES } from '../torture/containers/shop.ts';
 import { openFaultCluster } from './faults/fault-cluster.ts';
 import {
@@ -98,6 +99,29 @@ describe('harmless changes', function () {
 describe('generated faults', () => {
   const incidents: Incident[] = [];
 
+  /** Resolves with the seeds that could not be judged. */
+  async function judge(scene: Scene, seeds: readonly number[]): Promise<Map<number, unknown>> {
+    const failures = new Map<number, unknown>();
+    const started = await mapConcurrently(seeds, CONCURRENT_STARTS, (seed) =>
+      startApplication(scene, seed),
+    );
+    await Promise.all(
+      seeds.map(async (seed, index) => {
+        await delay(index * STAGGER_MS);
+        const incident = await causeIncident(scene, started[index]!, seed).catch(
+          (error: unknown) => void failures.set(seed, error),
+        );
+        if (incident === undefined) return;
+        incidents.push(incident);
+        print(incident);
+      }),
+    );
+    return failures;
+  }
+
+  /** A fault such as 100,000 replicas starves the other applications of its cluster before they get their own. */
+  const disturbed: number[] = [];
+
   for (let first = FIRST; first < FIRST + COUNT; first += BATCH) {
     const seeds = Array.from(
       { length: Math.min(BATCH, FIRST + COUNT - first) },
@@ -107,21 +131,19 @@ describe('generated faults', () => {
       const scene = useScene(this);
 
       it('are caused and judged', async () => {
-        const started = await mapConcurrently(seeds, CONCURRENT_STARTS, (seed) =>
-          startApplication(scene(), seed),
-        );
-        await settle(
-          started.map(async (application, index) => {
-            await delay(index * STAGGER_MS);
-            const incident = await causeIncident(scene(), application, seeds[index]!);
-            if (incident === undefined) return;
-            incidents.push(incident);
-            print(incident);
-          }),
-        );
+        const failures = await judge(scene(), seeds);
+        disturbed.push(...failures.keys());
+        assert.ok(failures.size < seeds.length, inspect(failures));
       });
     });
   }
+
+  describe('of the seeds that a neighbour has disturbed', function () {
+    const scene = useScene(this);
+
+    it('are judged in another cluster', async () =>
+      assert.deepEqual(await judge(scene(), disturbed), new Map()));
+  });
 
   describe('that broke something', () => {
     const seedsOf = (isSo: (one: Incident) => unknown): readonly number[] =>

@@ -49,26 +49,33 @@ export const findingOf = (root: RootCause): Symptom => ({
   affects: affectsOf(root),
 });
 
-/** An undo is better than an edit that is left to the user, if it is one command or says what that object had before. */
-function isUndoBetter({ edit }: Remedy, undo: Remedy): boolean {
-  if (edit === undefined) return false;
-  const showsValues = edit.kind !== 'Secret' && edit.kind !== 'ConfigMap';
+/**
+ * An undo is better than a workaround, if the cause names the changed object. It is better than an edit that is left to
+ * the user, if it is one command or says what that object had before.
+ */
+function isUndoBetter({ edit }: Remedy, undo: Remedy, cause: string): boolean {
+  const { edit: changed } = undo;
+  const showsValues = changed !== undefined && !['Secret', 'ConfigMap'].includes(changed.kind);
+  if (edit !== undefined)
+    return undo.request !== undefined || (showsValues && idOf(changed) === idOf(edit));
   return (
-    undo.request !== undefined ||
-    (showsValues && undo.edit !== undefined && idOf(undo.edit) === idOf(edit))
+    showsValues &&
+    `${cause} `
+      .toLowerCase()
+      .includes(`${changed.kind.toLowerCase()} ${changed.namespace}/${changed.name} `)
   );
 }
 
 /** The remedy of a known cause usually comes first. */
-function remediesOf(
-  { remedies, isUnexplained }: Symptom,
-  { remedies: compared, hasCause }: Comparison,
+export function remediesOf(
+  { remedies, isUnexplained, why = '' }: Pick<Symptom, 'remedies' | 'isUnexplained' | 'why'>,
+  { remedies: compared, hasCause }: Pick<Comparison, 'remedies' | 'hasCause'>,
 ): readonly Remedy[] {
   if (hasCause) return compared.slice(0, 1);
   const [first, second] =
     isUnexplained === true
       ? [compared, remedies]
-      : remedies[0] && compared[0] && isUndoBetter(remedies[0], compared[0])
+      : remedies[0] && compared[0] && isUndoBetter(remedies[0], compared[0], why)
         ? [compared.slice(0, 1), remedies]
         : [remedies, compared.slice(0, 1)];
   const keyOf = ({ command, text }: Remedy): string => command ?? text;

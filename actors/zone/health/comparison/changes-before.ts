@@ -205,11 +205,13 @@ function recordedCandidates(namespace: string, facts: ChangeFacts): readonly Can
       (isConfirmed(field, subject, facts) ? CONFIRMED : 1) *
       (isUndone(field) ? RARELY : 1);
     const fields = change.fields.toSorted((a, b) => weightOf(b) - weightOf(a));
-    const user = isConfiguration ? neighbourhood.userOf(subject) : undefined;
-    const effect =
-      user && action === 'changed' ? configurationEffect(subject, atMs, user, onset) : undefined;
+    const users = isConfiguration ? neighbourhood.usersOf(subject) : [];
+    // One workload that has read the change is enough to break the others.
+    const [effect] = (action === 'changed' ? users : [])
+      .map((user) => configurationEffect(subject, atMs, user, onset))
+      .sort((a, b) => b.factor - a.factor);
     const isMinor =
-      (isConfiguration && (action === 'created' || user === undefined)) || kind === 'Pod';
+      (isConfiguration && (action === 'created' || users.length === 0)) || kind === 'Pod';
     const own = fields[0] === undefined ? (isMinor ? RARELY : 1) : weightOf(fields[0]);
     const named = `${isWorkload(kind) ? '' : `${kind} `}${namespace === facts.namespace || namespace === '' ? '' : `${namespace}/`}${name}`;
     const shown = { ...change, fields: hidesValues ? fields.map(withoutValue) : fields };

@@ -41,8 +41,8 @@ export interface Neighbourhood {
   readonly namespaces: readonly string[];
   /** Also for an object that was deleted, as long as something names it. */
   readonly distanceOf: (subject: Subject) => number;
-  /** The nearest workload that uses this ConfigMap, Secret or claim. */
-  readonly userOf: (subject: Subject) => Neighbour | undefined;
+  /** The workloads that use this ConfigMap, Secret or claim, the nearest first. */
+  readonly usersOf: (subject: Subject) => readonly Neighbour[];
 }
 
 export const closenessOf = (distance: number): number =>
@@ -147,7 +147,7 @@ export function neighbourhoodOf(
 ): Neighbourhood {
   const { view } = seen;
   const distances = new Map<string, number>();
-  const users = new Map<string, Neighbour>();
+  const users = new Map<string, readonly Neighbour[]>();
   const workloads: Neighbour[] = [];
   const namespaces = new Set(starts.map(({ namespace }) => namespace).filter(Boolean));
   /** The subjects to visit, by their distance. */
@@ -184,7 +184,7 @@ export function neighbourhoodOf(
     const workload = { kind, namespace, name, distance, pods: activePodsOf(subject, view) };
     workloads.push(workload);
     const inputs = [spec, workload.pods[0]?.spec].flatMap((one) => inputsOf(namespace, one));
-    for (const input of inputs) if (!users.has(idOf(input))) users.set(idOf(input), workload);
+    for (const id of new Set(inputs.map(idOf))) users.set(id, [...(users.get(id) ?? []), workload]);
     const policies = view
       .list('NetworkPolicy', namespace)
       .filter((policy) =>
@@ -253,6 +253,6 @@ export function neighbourhoodOf(
     workloads,
     namespaces: [...namespaces],
     distanceOf: (subject) => distances.get(idOf(subject)) ?? UNRELATED,
-    userOf: (subject) => users.get(idOf(subject)),
+    usersOf: (subject) => users.get(idOf(subject)) ?? [],
   };
 }

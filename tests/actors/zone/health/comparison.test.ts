@@ -1,12 +1,14 @@
 // What the diagnoser says about a site that worked until a moment ago, from its metrics, its logs and its history.
 
 import assert from 'node:assert/strict';
+import type { PodStatus } from 'kubernetes-types/core/v1.d.ts';
 import type { Finding } from '../../../../actors/objects/health/finding.ts';
 import { historyRecords } from '../../../../actors/objects/history/change-history.ts';
 import type { RecordedChange } from '../../../../actors/objects/history/change.ts';
 import type { StoredSeries } from '../../../../actors/promql/leaf.ts';
 import type { SearchLogs } from '../../../../actors/zone/health/comparison/comparison-readings.ts';
 import { diagnoseObjects, type DiagnosisQuery } from '../../../../actors/zone/health/diagnoser.ts';
+import { remediesOf } from '../../../../actors/zone/health/explanation.ts';
 import { checkResultOf } from '../../../../actors/zone/health/finding-formats.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { MemorySource, series } from '../../promql/memory-source.ts';
@@ -68,6 +70,9 @@ describe('the comparison of before and after', () => {
       Object.assign(
         main!,
         { resources: { limits: { memory: '16Mi' } } },
+        ['web', 'api'].includes(name) && {
+          envFrom: [{ secretRef: { name: 'keys', optional: true } }],
+        },
         name === 'web' && { args: ['--backend=http://api/'] },
       );
       await cluster.create('Deployment', deployment);
@@ -217,6 +222,41 @@ describe('the comparison of before and after', () => {
       [70, changed('web', 'main.env.DEBUG', undefined, '1')],
     ],
   };
+
+  it('suspects a shared Secret that only a dependency has read again', async () => {
+    const startedAt = new Date(cluster.eye().simulated.clock.wallMs() - 1_000 * AGE).toISOString();
+    const api = cluster.pods().find(({ metadata }) => metadata!.name!.startsWith('api-'))!;
+    const setStatuses = (
+      containerStatuses: PodStatus['containerStatuses'] = [],
+    ): Promise<unknown> =>
+      cluster.change('Pod', api.metadata!.name!, (pod) => ({
+        ...pod,
+        status: { ...pod.status, containerStatuses },
+      }));
+    const running = { name: 'main', image: '', imageID: '', ready: true, restartCount: 0 };
+    await setStatuses([{ ...running, state: { running: { startedAt } } }]);
+    const lines = await linesOf({
+      requests: FAILING,
+      changes: [
+        [-28, changed('web', 'main.env.FEATURE', undefined, 'on')],
+        [-2, { ...changed('keys', 'key TOKEN'), kind: 'Secret' }],
+      ],
+    });
+    await setStatuses(api.status!.containerStatuses);
+    assert.equal(lines[1], '2 s before, anna changed Secret keys: key TOKEN');
+    assert.match(lines.at(-1)!, /Secret keys/);
+  });
+
+  it('puts an undo before a workaround if the cause names the changed object', () => {
+    const edit = { kind: 'NetworkPolicy', namespace: 'shop', name: 'db' };
+    const firstFor = (why: string): string =>
+      remediesOf(
+        { why, remedies: [{ text: 'Add a policy' }] },
+        { remedies: [{ text: 'Undo', edit }], hasCause: false },
+      )[0]!.text;
+    assert.equal(firstFor('networkpolicy shop/db keeps the proxies out'), 'Undo');
+    assert.equal(firstFor('networkpolicy shop/db-2 keeps the proxies out'), 'Add a policy');
+  });
 
   it('names the change, the limit and the new line, and passes over harmless and later changes', async () => {
     const lines = await linesOf(KILLED);
