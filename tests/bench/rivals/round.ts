@@ -18,6 +18,8 @@ import {
   timePowerCut,
 } from './steps.ts';
 
+const ROLLOUTS = 3;
+
 export interface RoundPlan {
   /** The index of the machine that loses its power. */
   readonly victim: number;
@@ -44,9 +46,12 @@ async function measure(
   for (const name of ['one', 'two', 'three']) singles.push(await deploy(name, 1));
   const thirtyPods = await deploy('web', PODS);
   await delay(PAUSE_MS);
-  const mark = nextMark();
-  const rollingUpdate = await deploy('web', PODS, mark);
-  await delay(PAUSE_MS);
+  const marks = Array.from({ length: ROLLOUTS }, nextMark);
+  const rollouts: number[] = [];
+  for (const mark of marks) {
+    rollouts.push(await deploy('web', PODS, mark));
+    await delay(PAUSE_MS);
+  }
   return {
     cluster,
     idleCpu: mean('cpuPercent'),
@@ -54,8 +59,8 @@ async function measure(
     idlePrivate: mean('ownMb'),
     onePod: median(singles),
     thirtyPods,
-    rollingUpdate,
-    powerCut: await timePowerCut(machines[plan.victim % MACHINES]!, mark),
+    rollingUpdate: median(rollouts),
+    powerCut: await timePowerCut(machines[plan.victim % MACHINES]!, marks.at(-1)!),
   };
 }
 
