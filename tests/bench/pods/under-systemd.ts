@@ -32,7 +32,7 @@ async function measureStart(zone: MachineZone): Promise<Figures> {
 }
 
 it(`starts ${PODS} pods with each runtime in turn`, async function () {
-  this.timeout(0);
+  this.timeout(30 * 60_000);
   assert.match(readFileSync('/proc/cpuinfo', 'utf8'), /User Mode Linux/, 'this replaces runc');
   const programs = { runc: readFileSync(RUNC), crun: readFileSync('/usr/bin/crun') };
   const results: Record<string, Figures[]> = { runc: [], crun: [] };
