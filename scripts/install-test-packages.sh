@@ -23,7 +23,7 @@ packages=(
   mmdebstrap apt-utils pebble nginx-light postgresql-15 redis-server curl openssl
 )
 if [ "${1:-}" != system ]; then
-  packages+=(qemu-system-x86 qemu-user libc6-arm64-cross libstdc++6-arm64-cross e2fsprogs openssh-client wrk linux-perf restic crun)
+  packages+=(qemu-system-x86 qemu-user libc6-arm64-cross libstdc++6-arm64-cross e2fsprogs openssh-client wrk linux-perf restic)
 fi
 
 if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null; then

@@ -1,6 +1,7 @@
 // The part of runtimes.bench.ts that mocha runs inside the other kernel, whose changes of files are discarded.
 
 import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { startMachineZone, type MachineZone } from '../../e2e/machine-zone.ts';
 import { median } from '../consensus/contender.ts';
@@ -34,6 +35,7 @@ async function measureStart(zone: MachineZone): Promise<Figures> {
 it(`starts ${PODS} pods with each runtime in turn`, async function () {
   this.timeout(30 * 60_000);
   assert.match(readFileSync('/proc/cpuinfo', 'utf8'), /User Mode Linux/, 'this replaces runc');
+  execSync('for file in node_modules/.cache/crun/*.deb; do dpkg-deb -x $file /; done');
   const programs = { runc: readFileSync(RUNC), crun: readFileSync('/usr/bin/crun') };
   const results: Record<string, Figures[]> = { runc: [], crun: [] };
   const zone = await startMachineZone(1);
