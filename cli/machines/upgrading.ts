@@ -1,10 +1,11 @@
 // Upgrades zones: uploads the releases, and follows the rollout that each zone carries out itself.
 
-import type {
-  RolloutObject,
-  ReleaseChunk,
-  ReleaseUpload,
-  UpgradeObject,
+import {
+  HOLDER_LEFT,
+  type RolloutObject,
+  type ReleaseChunk,
+  type ReleaseUpload,
+  type UpgradeObject,
 } from '../../actors/index.ts';
 import { assertAdministrator } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
@@ -111,8 +112,9 @@ async function startRollout(
 async function upgradeByRollouts(
   zones: readonly ZoneClient[],
   terminal: Terminal,
-  { releases, report }: UpgradeOptions,
+  options: UpgradeOptions,
 ): Promise<void> {
+  const { releases, report } = options;
   const started: (ZoneClient & { readonly id: string })[] = [];
   for (const { zone, client } of zones) {
     const previous = started.at(-1);
@@ -133,6 +135,10 @@ async function upgradeByRollouts(
           .slice(at + 1)
           .map((later) => later.client.api.upgradeRollouts.delete(CURRENT_ROLLOUT)),
       );
+      if (rollout.status.message?.includes(HOLDER_LEFT) === true) {
+        terminal.err('The machine that had the release has left, so it is sent to another one.\n');
+        return upgradeByRollouts(zones.slice(at), terminal, options);
+      }
       throw refused(text.trimEnd());
     }
     terminal.out(upgradeText(await readUpgrade(client)));

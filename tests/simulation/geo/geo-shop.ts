@@ -72,7 +72,8 @@ export async function openEmptyShop(seed: number, spec: object, officePeers = 1)
     spec?: object,
   ) => {
     const resources = [...peer(zone).resources, zoneChanges(peer(zone))];
-    const request = { verb, name, body: { metadata: { name }, spec }, may: () => true };
+    const body = { metadata: { name }, spec };
+    const request = { verb, name, body, query: new URLSearchParams(), may: () => true };
     return resources
       .find((one) => one.plural === plural)!
       .handler(request as unknown as ExtraRequest);
