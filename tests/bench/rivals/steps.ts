@@ -1,9 +1,10 @@
 // The steps that the comparison times, and the three machines on which they run.
 
+import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { processesOf } from '../../containerd/machine-traces.ts';
+import { mountsBelow, processesOf } from '../../containerd/machine-traces.ts';
 import { startMachines, type Machine } from '../../containerd/machine.ts';
 import { containerCounter, hostProcessesOf, untilCounted } from './observer.ts';
 import { runOn, type Orchestrator, type Workload } from './orchestrator.ts';
@@ -72,6 +73,8 @@ export async function onNewMachines<T>(
     kill(machines.flatMap(hostProcessesOf));
     for (const machine of machines) await machine.close();
     await orchestrator.cleanUp();
+    // Nomad mounts a tmpfs for each task.
+    for (const point of mountsBelow(home).toReversed()) execFileSync('umount', ['--lazy', point]);
     rmSync(home, { recursive: true, force: true });
   }
 }
