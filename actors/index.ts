@@ -165,7 +165,6 @@ export type {
   ReleaseUpload,
   RolloutObject,
 } from './resources/upgrade/maintenance-resources.ts';
-export { HOLDER_LEFT } from './zone/upgrade/rollout-steps.ts';
 export type { UpgradeObject } from './resources/upgrade/upgrade-resource.ts';
 export type { RebalanceObject } from './resources/scheduling/rebalance-resource.ts';
 export type { EvictionPolicyObject } from './peer/replication/feature.ts';

@@ -1,11 +1,10 @@
 // Upgrades zones: uploads the releases, and follows the rollout that each zone carries out itself.
 
-import {
-  HOLDER_LEFT,
-  type RolloutObject,
-  type ReleaseChunk,
-  type ReleaseUpload,
-  type UpgradeObject,
+import type {
+  RolloutObject,
+  ReleaseChunk,
+  ReleaseUpload,
+  UpgradeObject,
 } from '../../actors/index.ts';
 import { assertAdministrator } from '../client/access-review.ts';
 import type { Client } from '../client/client.ts';
@@ -135,7 +134,7 @@ async function upgradeByRollouts(
           .slice(at + 1)
           .map((later) => later.client.api.upgradeRollouts.delete(CURRENT_ROLLOUT)),
       );
-      if (rollout.status.message?.includes(HOLDER_LEFT) === true) {
+      if (rollout.status.needsUpload === true) {
         terminal.err('The machine that had the release has left, so it is sent to another one.\n');
         return upgradeByRollouts(zones.slice(at), terminal, options);
       }

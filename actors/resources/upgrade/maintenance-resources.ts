@@ -63,6 +63,8 @@ export interface RolloutObject {
     readonly state: 'queued' | 'running' | 'done' | 'stopped';
     /** Why it has stopped, or what it waits for. */
     readonly message?: string | undefined;
+    /** It has stopped only because the peer that received the release has left the zone. */
+    readonly needsUpload?: true;
     readonly peers: readonly {
       readonly name: string;
       readonly state: UpgradeReport['state'] | 'off';
@@ -143,6 +145,10 @@ function rolloutOf(deps: MaintenanceDependencies, plan: RolloutPlan): RolloutObj
   const [next] = waitingPeers(peers);
   const isBusy = batch.length > 0 || peers.some((peer) => peer.isAlive && !isFinished(peer));
   const awaited = awaitedZone(deps, plan);
+  const hasHolderLeft = !peers.some((peer) => peer.id === plan.holder);
+  const isOnlyWaiting = peers
+    .filter((peer) => batch.includes(peer.id) || peer.report?.state === 'failed')
+    .every((peer) => peer.isAlive && ['waiting', 'done'].includes(peer.report?.state ?? ''));
   const object = {
     kind: 'UpgradeRollout',
     apiVersion,
@@ -165,6 +171,9 @@ function rolloutOf(deps: MaintenanceDependencies, plan: RolloutPlan): RolloutObj
         (batch.length === 0 && next !== undefined
           ? (quorumObstacle(next, peers) ?? awaitedWork(deps.store.view))
           : undefined),
+      ...(stopped !== undefined &&
+        hasHolderLeft &&
+        isOnlyWaiting && { needsUpload: true as const }),
       peers: inTurn(peers).map(
         ({ id: peer, name, isAlive, report }): RolloutObject['status']['peers'][number] => ({
           name,

@@ -54,15 +54,13 @@ export interface RolloutSituation {
   readonly isOtherWorkWaiting: boolean;
 }
 
-export const HOLDER_LEFT = 'the peer that received it has left the zone';
-
 /** Why a peer that cannot fetch the release must not wait for it any longer. */
 function reasonToGiveUp(
   peers: readonly MaintainedPeer[],
   { holder, isOtherWorkWaiting }: RolloutSituation,
 ): string | undefined {
   const member = peers.find(({ id }) => id === holder);
-  if (member === undefined) return HOLDER_LEFT;
+  if (member === undefined) return 'the peer that received it has left the zone';
   return !member.isAlive && isOtherWorkWaiting
     ? `other work cannot wait for ${member.name}, which received it`
     : undefined;
