@@ -145,11 +145,11 @@ export async function explain(
     readsLog ? lastLines(log, sources, sources.clock) : undefined,
   ]);
   // An error that was logged while the requests succeeded is not why they fail.
-  const news =
+  const added =
     workedBefore === true ? comparison.newLines?.map(({ text }) => text).toReversed() : undefined;
-  const suspected = readsLog ? (news ?? last) : undefined;
+  const suspected = readsLog ? (added ?? last) : undefined;
   const found: readonly Evidence[] = [
-    { label: 'Last log lines', lines: news === undefined ? (last ?? []) : [] },
+    { label: 'Last log lines', lines: added === undefined ? (last ?? []) : [] },
     {
       label: 'Log',
       lines:

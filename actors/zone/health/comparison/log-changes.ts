@@ -100,7 +100,7 @@ export function logObservations(
       keepsComing(template, sample.readMs) ||
       ERROR_LINE.test(template.lines[0]!.text),
   );
-  const news = telling.slice(0, NEW_LINES_LIMIT).map((template, index) => {
+  const begun = telling.slice(0, NEW_LINES_LIMIT).map((template, index) => {
     const pods = new Set(template.lines.map(({ pod }) => pod));
     const isOfOne =
       pods.size === 1 &&
@@ -130,5 +130,5 @@ export function logObservations(
         about: workload,
       };
     });
-  return [...news, ...ended];
+  return [...begun, ...ended];
 }

@@ -1,4 +1,4 @@
-// Routine statuses and Events share their writes. Bad news does not wait for them.
+// Routine statuses and Events share their writes. Warnings do not wait for them.
 
 import assert from 'node:assert/strict';
 import type { Probe } from 'kubernetes-types/core/v1.d.ts';
