@@ -41,6 +41,7 @@ export {
 export { dataChangedMs } from './kinds/meta/data-changes.ts';
 export {
   explanationOf,
+  NOT_EXAMINED,
   mergeFindings,
   type CheckResult,
   type FindingObject,

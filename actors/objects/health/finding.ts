@@ -114,6 +114,9 @@ export interface FindingObject {
   readonly status: FindingStatus;
 }
 
+/** The rule of the note that lists what a diagnosis could not examine. */
+export const NOT_EXAMINED = 'not-examined';
+
 /** What every output with room for one line says beside the title. */
 export const explanationOf = (
   cause: string | undefined,

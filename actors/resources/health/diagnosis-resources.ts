@@ -161,7 +161,8 @@ const findings = (
     'What is wrong now, worst first: each root cause with what changed before it, its evidence, consequences and remedies. The query parameter ' +
     '`about=KIND/NAME` or `about=URL` selects the findings that concern one object or URL. With `starting=true`, they ' +
     'include what is still normal, such as a pod that is starting. With `request=true`, the peer sends one request for ' +
-    'the URL to an ingress proxy. With `logs=true`, it also reads the logs of workloads without a symptom.',
+    'the URL to an ingress proxy. With `logs=true`, it also reads the logs of workloads without a symptom. With ' +
+    '`users=true`, they include the faults of workloads that use the object, unless those have another known cause.',
   namespaced: true,
   verbs: ['list'],
   columns: [
@@ -190,6 +191,7 @@ const findings = (
         includesNormal: query.get('starting') === 'true',
         sendsRequest: query.get('request') === 'true',
         searchesLogs: query.get('logs') === 'true',
+        includesUsers: query.get('users') === 'true',
         ...readerOf(may),
       }),
       hasChecks ? examined().then((diagnosis) => diagnosis.findings) : [],

@@ -19,6 +19,7 @@ import { ownerOfPod } from './symptoms/owners.ts';
 import { subjectOf, type Observations, type Symptom } from './symptoms/symptom.ts';
 import { subjectsIn } from './symptoms/symptoms.ts';
 import type { TrafficReadings } from './traffic-readings.ts';
+import { unexaminedNote } from './unexamined.ts';
 import { proxyTargetOf, urlSymptoms } from './url-symptoms.ts';
 
 const FINDINGS_LIMIT = 200;
@@ -58,6 +59,8 @@ export interface DiagnosisQuery extends Reader {
   readonly sendsRequest?: boolean;
   /** Also reads the logs of workloads that have no symptom. */
   readonly searchesLogs?: boolean;
+  /** With `about`: also the faults of the workloads that use the object, unless they have another known cause. */
+  readonly includesUsers?: boolean;
 }
 
 export function observe(
@@ -160,32 +163,53 @@ async function logSymptoms(
   sources: DiagnoserDependencies,
   query: DiagnosisQuery,
   known: readonly RootCause[],
-): Promise<readonly Symptom[]> {
-  if (query.searchesLogs !== true) return [];
+): Promise<{ readonly logged: readonly Symptom[]; readonly unreadLogs: readonly Subject[] }> {
+  if (query.searchesLogs !== true) return { logged: [], unreadLogs: [] };
   const seen = observe(sources, sources.clock.wallMs());
   const named = new Set(
     known
-      .filter(({ impact }) => impact === 'outage' || impact === 'degraded')
+      .filter(isFault)
       .map(findingOf)
       .flatMap((finding) => [finding, ...(finding.affects ?? [])].map(idOf)),
   );
-  const examined = workloadsToExamine(podsAskedAbout(query, seen), seen.view)
-    .filter(({ owner }) => !named.has(idOf(owner)) && query.mayReadLogs(owner.namespace))
-    .slice(0, SCANNED_LOGS_LIMIT);
+  const examined = workloadsToExamine(podsAskedAbout(query, seen), seen.view).filter(
+    ({ owner }) => !named.has(idOf(owner)) && query.mayReadLogs(owner.namespace),
+  );
+  const unread = new Set(examined);
   const found: Symptom[] = [];
-  const scan = mapConcurrently(examined, CONCURRENT_SCANS, async (one) => {
-    const sample = await sources.comparisons.newestLogs(one.owner);
-    const symptom = sample && logSymptom(one, sample, seen);
-    if (symptom !== undefined) found.push(symptom);
-  });
+  const scan = mapConcurrently(
+    examined.slice(0, SCANNED_LOGS_LIMIT),
+    CONCURRENT_SCANS,
+    async (one) => {
+      const sample = await sources.comparisons.newestLogs(one.owner);
+      if (sample === undefined) return;
+      unread.delete(one);
+      const symptom = logSymptom(one, sample, seen);
+      if (symptom !== undefined) found.push(symptom);
+    },
+  );
   await withTimeout(sources.clock, SCAN_TIMEOUT_MS, scan);
-  return found
+  const logged = found
     .filter(({ impact }) => impact !== 'note' || query.about !== undefined)
     .sort(
       (a, b) =>
         (a.onset?.earliestMs ?? 0) - (b.onset?.earliestMs ?? 0) || idOf(a).localeCompare(idOf(b)),
     );
+  return { logged, unreadLogs: [...unread].map(({ owner }) => owner) };
 }
+
+const isFault = ({ impact }: RootCause): boolean => impact === 'outage' || impact === 'degraded';
+
+const uses = (user: Symptom, used: Subject, seen: Observations): boolean =>
+  neighbourhoodOf([user, ...(user.workloads ?? [])], seen, () => false).distanceOf(used) <
+  UNRELATED;
+
+/** Whether the object may be behind a fault that shows only in one of its users. */
+const isSuspect = (root: RootCause, subject: Subject, seen: Observations): boolean =>
+  isFault(root) &&
+  (root.symptom.isUnexplained === true || root.symptom.log !== undefined) &&
+  subject.namespace !== '' &&
+  uses(root.symptom, subject, seen);
 
 /** A log changes with the fault of a workload that it uses, or that uses it. That is one finding, and not two. */
 function withLogSymptom(
@@ -193,14 +217,12 @@ function withLogSymptom(
   symptom: Symptom,
   seen: Observations,
 ): readonly RootCause[] {
-  const uses = (user: Symptom, used: Subject): boolean =>
-    neighbourhoodOf([user], seen, () => false).distanceOf(used) < UNRELATED;
   const related = roots.find(
     (root) =>
       (symptom.rule === 'logs-changed' || symptom.impact === 'degraded') &&
-      (root.impact === 'outage' || root.impact === 'degraded') &&
+      isFault(root) &&
       root.symptom.namespace === symptom.namespace &&
-      (uses(symptom, root.symptom) || uses(root.symptom, symptom)),
+      (uses(symptom, root.symptom, seen) || uses(root.symptom, symptom, seen)),
   );
   if (related === undefined)
     return [...roots, { symptom, consequences: [], impact: symptom.impact }];
@@ -217,18 +239,21 @@ export async function diagnoseObjects(
   const { clock, ports, traffic } = sources;
   const { about, namespace } = query;
   const rerouted = reroutedServices(observe(sources, clock.wallMs()), namespace);
-  const [response] = await Promise.all([
+  const [response, hasTraffic] = await Promise.all([
     requestUrl(sources, query),
     withTimeout(clock, TRAFFIC_TIMEOUT_MS, traffic.refresh(rerouted)),
   ]);
   let causes = await findCauses(sources, query, response);
   // A pass asks about ports. After a closed port, the next pass asks which other port is open.
-  for (let pass = 0; pass < 2; pass++) {
-    if ((await withTimeout(clock, PORTS_TIMEOUT_MS, ports.settled())) !== true) break;
-    causes = await findCauses(sources, query, response);
+  let hasChecked: boolean | undefined = true;
+  for (let pass = 0; pass < 2 && hasChecked === true; pass++) {
+    hasChecked = await withTimeout(clock, PORTS_TIMEOUT_MS, ports.settled());
+    if (hasChecked === true) causes = await findCauses(sources, query, response);
   }
   const { all, asked } = causes;
-  const logged = await logSymptoms(sources, query, [...all, ...asked]);
+  // What uses the object may show its fault only in a log, too.
+  const scanned = query.includesUsers === true ? { ...query, about: undefined } : query;
+  const { logged, unreadLogs } = await logSymptoms(sources, scanned, [...all, ...asked]);
   const seen = observe(sources, clock.wallMs());
   const roots = logged
     .reduce((known, symptom) => withLogSymptom(known, symptom, seen), [
@@ -237,13 +262,16 @@ export async function diagnoseObjects(
     .filter(
       (root) =>
         about === undefined ||
-        logged.includes(root.symptom) ||
         asked.some(({ symptom }) => symptom === root.symptom) ||
-        (!(about instanceof URL) && concerns(root, about)),
+        (!(about instanceof URL) &&
+          (concerns(root, about) ||
+            (query.includesUsers === true
+              ? isSuspect(root, about, seen)
+              : logged.includes(root.symptom)))),
     );
   const findings = sortFindings(roots.map((root) => ({ ...findingOf(root), root })));
   const remaining: Record<keyof typeof EXPLAINED_LIMITS, number> = { ...EXPLAINED_LIMITS };
-  return Promise.all(
+  const explained = await Promise.all(
     findings
       .slice(0, FINDINGS_LIMIT)
       .map(async ({ root }) =>
@@ -252,4 +280,11 @@ export async function diagnoseObjects(
           : findingOf(root),
       ),
   );
+  const isThorough = query.searchesLogs === true || query.sendsRequest === true;
+  const unexamined = {
+    lacksTraffic: hasTraffic !== true,
+    lacksPorts: hasChecked === undefined,
+    unreadLogs,
+  };
+  return isThorough ? [...explained, ...unexaminedNote(namespace, unexamined)] : explained;
 }

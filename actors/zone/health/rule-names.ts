@@ -7,7 +7,7 @@ export const RULE_NAMES: readonly string[] = `
   copies crashing datagrams disk engine evicted exposure firewall forwarding image-supply images ingress job-failed
   kernel links logs logs-changed logs-errors
   machine-lost machine-short margin members metrics missing-configuration no-address no-effect no-quorum no-room no-route nodes
-  not-published open-files out-of-memory outdated-pods pod-failed pod-network pod-ways ports probe probe-failing protection quorum receivers
+  not-examined not-published open-files out-of-memory outdated-pods pod-failed pod-network pod-ways ports probe probe-failing protection quorum receivers
   recovery replica-stalled replication requests-failing requests-slow requests-stopped room route-down route-rejected runs-skipped safe-mode sandboxes scaled-to-zero
   selector-mismatch service-down single-writers slow-writes stuck-terminating takeover test too-few-pods url-fails
   url-path versions volumes watches webhooks wrong-port zone-unreachable zones

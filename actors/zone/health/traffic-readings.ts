@@ -47,10 +47,10 @@ export interface TrafficReadings {
   /** As of the last refresh. Undefined for a Service without requests. */
   readonly of: (service: Subject) => Traffic | undefined;
   /**
-   * Never rejects. If the query fails, the last reading stays, so that an outage does not seem to end. The Services in
-   * `followed` get a timeline in any case.
+   * Resolves with whether the query succeeded. If not, the last reading stays, so that an outage does not seem to end.
+   * The Services in `followed` get a timeline in any case.
    */
-  readonly refresh: (followed?: readonly Subject[]) => Promise<void>;
+  readonly refresh: (followed?: readonly Subject[]) => Promise<boolean>;
   /** Refreshes periodically, and reports the Services that have or had something amiss. Returns a function that stops. */
   readonly watch: (changed: (services: readonly Subject[]) => void) => () => void;
 }
@@ -213,6 +213,7 @@ export function createTrafficReadings(
   const answer: Answer = async (queries) => (await source().answer(queries)).series;
   let readings: Readings = new Map();
   let readMs: number | undefined;
+  let isCurrent = false;
   /** When each followed Service was last asked for. Queries about other namespaces must not drop its timeline. */
   const askedMs = new Map<string, number>();
 
@@ -233,12 +234,15 @@ export function createTrafficReadings(
     const hasNew = subjects.some((subject) => !askedMs.has(keyOf(subject)));
     for (const subject of subjects) askedMs.set(keyOf(subject), nowMs);
     for (const [key, atMs] of askedMs) if (nowMs - atMs > FOLLOWED_MS) askedMs.delete(key);
-    if (!hasNew && readMs !== undefined && nowMs - readMs < READING_TTL_MS) return;
+    if (!hasNew && readMs !== undefined && nowMs - readMs < READING_TTL_MS) return isCurrent;
     const followed = [...askedMs.keys()];
     await once(followed.join(), async () => {
-      readings = await read(followed).catch(() => readings);
+      const latest = await read(followed).catch(() => undefined);
+      readings = latest ?? readings;
+      isCurrent = latest !== undefined;
       readMs = clock.monotonicMs();
     });
+    return isCurrent;
   };
 
   return {

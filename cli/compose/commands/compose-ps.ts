@@ -5,12 +5,12 @@ import { formatValue } from '../../output/object-output.ts';
 import { formatTable, visible } from '../../output/table.ts';
 import type { Command } from '../../shell/command.ts';
 import { agoText } from '../../shell/durations.ts';
-import { wrongUsage } from '../../shell/failure.ts';
+import { asFailure, isUnavailable, wrongUsage } from '../../shell/failure.ts';
 import { serviceNameOf } from '../deploy/plan.ts';
 import { inDeployedProject, selectionFlags, type InProject } from '../service-flags.ts';
 import { oneOffPodsOf, podsOf, podState } from '../service-pods.ts';
 import { objectName } from '../translate/names.ts';
-import { explanationOf, type FindingObject } from '../../../actors/index.ts';
+import { explanationOf, NOT_EXAMINED, type FindingObject } from '../../../actors/index.ts';
 import { listFindings } from '../../client/findings.ts';
 
 interface ServicePods {
@@ -20,13 +20,23 @@ interface ServicePods {
   readonly finding?: FindingObject['status'] | undefined;
 }
 
-/** The verdict of `skein why`. A user who may not list findings still gets the pods. */
+/** The verdict of `skein why`. The pods are listed even if there is none, but with a warning if there should be one. */
 async function withFindings(
-  { objects }: InProject,
+  { objects, terminal }: InProject,
   services: readonly ServicePods[],
 ): Promise<readonly ServicePods[]> {
   const { client, namespace } = objects;
-  const findings = await listFindings(client, namespace, { logs: 'true' }).catch(() => []);
+  const findings = await listFindings(client, namespace, { logs: 'true' }).catch(
+    (error: unknown): readonly FindingObject[] => {
+      if (!isUnavailable(error))
+        terminal.err(
+          `warning: The health of the services is unknown: ${asFailure(error).message}\n`,
+        );
+      return [];
+    },
+  );
+  const unexamined = findings.find(({ status }) => status.rule === NOT_EXAMINED);
+  if (unexamined !== undefined) terminal.err(`warning: ${visible(unexamined.status.title)}.\n`);
   const problems = findings.map(({ status }) => status).filter(({ impact }) => impact !== 'note');
   return services.map((service) => ({
     ...service,

@@ -3,6 +3,7 @@
 
 import {
   mergeFindings,
+  NOT_EXAMINED,
   type FindingObject,
   type ExplanationObject,
 } from '../../../actors/index.ts';
@@ -104,8 +105,25 @@ async function printFindings(
       formatValue({ kind: 'FindingList', apiVersion: 'skein.dev/v1', items }, format),
     );
   }
-  const verdict = isWell(items) ? startingText((await listStarting?.()) ?? [], what) : '';
+  const isComplete = items.every(({ status }) => status.rule !== NOT_EXAMINED);
+  const where = isComplete ? what : `${what}, as far as it was examined`;
+  const verdict = isWell(items) ? startingText((await listStarting?.()) ?? [], where) : '';
   terminal.out([findingsText(items), verdict].filter(Boolean).join('\n'));
+}
+
+/** For an object without a fault of its own: the faults of its users, which it may have caused. */
+async function usersText(
+  { client, namespace }: Session,
+  about: string,
+  own: readonly FindingObject[],
+): Promise<string> {
+  if (!isWell(own)) return '';
+  const query = { about, users: 'true', logs: 'true' };
+  const found = (await unlessUnavailable(listFindings(client, namespace, query))) ?? [];
+  const faults = found.filter((finding) => !isWell([finding]));
+  return faults.length === 0
+    ? ''
+    : `${about} shows no fault itself, but it may be the cause where it is used:\n\n${findingsText(faults)}`;
 }
 
 /** Adds what fails in front of the cluster, if the cluster has a route for the URL. */
@@ -240,6 +258,12 @@ export const whyCommand: Command = {
     if (!SCHEDULED.has(resource.plural) && from === undefined) {
       await collectionOf(client, resource, namespace).get(target.name);
       const findings = await listFindings(client, resource.namespaced ? namespace : '', about);
+      const ofUsers =
+        resource.namespaced && !isValue
+          ? await usersText(await session(), about.about, findings)
+          : '';
+      if (ofUsers !== '')
+        return terminal.out([ofUsers, findingsText(findings)].filter(Boolean).join('\n'));
       await printFindings(invocation, findings, `with ${fullName(resource, target.name)}`);
       const forecast =
         resource.kind === 'Node' && !isValue
@@ -257,6 +281,7 @@ export const whyCommand: Command = {
     const status = { ...explanation.status, ...(findings.length > 0 && { findings }) };
     const texts = [
       explanationText(explanation, findings.length > 0, Date.now()),
+      isValue || from !== undefined ? '' : await usersText(await session(), about.about, findings),
       findingsText(findings),
     ];
     terminal.out(

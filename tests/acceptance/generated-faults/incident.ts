@@ -19,6 +19,7 @@ const VERDICT_MS = 35_000;
 const ATTEMPTS_LIMIT = 4;
 /** `skein why` is asked this long after the change. */
 const ASKED_AFTER_MS = 110_000;
+const FAULT = /^(outage|degraded|risk: .*\(since )/m;
 
 export interface Scene {
   readonly site: Site;
@@ -187,7 +188,7 @@ function judge(
   const hasWord = (text: string, word: string): boolean =>
     text.split(/[^\w.-]+|\.(?=\W|$)/).includes(word) || (word.length > 5 && text.includes(word));
   return {
-    isCalledHealthy: !/^(outage|degraded|risk: .*\(since )/m.test(output),
+    isCalledHealthy: !FAULT.test(output),
     isNamed: output
       .split('\n')
       .slice(0, 5)
@@ -198,6 +199,14 @@ function judge(
       changesNothing || concerns.some((name) => hasWord(remedy, name)) ? undefined : remedy,
   };
 }
+
+/** The Deployment that the change was made to, if it still exists. */
+const deploymentOf = (change: Change): string | undefined =>
+  change.type === 'stop'
+    ? change.workload
+    : change.after?.kind === 'Deployment'
+      ? change.after.metadata.name
+      : undefined;
 
 /** Undefined if no change has broken the site. */
 export async function causeIncident(
@@ -231,7 +240,16 @@ export async function causeIncident(
     const output = await scene.cluster.run(`skein why -n ${application.namespace}`);
     const { status, ms, text } = bad.at(-1)!;
     const visitors = `${bad.length} of ${visits.length} bad, such as ${status} after ${ms} ms: ${text.trim().slice(0, 40)}`;
-    return { seed, trigger: change!.text, visitors, output, ...judge(output, applied) };
+    const incident = { seed, trigger: change!.text, visitors, output, ...judge(output, applied) };
+    const changed = deploymentOf(change!);
+    if (changed === undefined) return incident;
+    // It must not be called healthy either, even if the fault shows only in a workload that uses it.
+    const own = await scene.cluster.run(
+      `skein why deployment/${changed} -n ${application.namespace}`,
+    );
+    return FAULT.test(own)
+      ? incident
+      : { ...incident, output: output + own, isCalledHealthy: true };
   }
   return undefined;
 }

@@ -37,6 +37,8 @@ interface Story {
   /** The lines before the onset are of pods that are gone. */
   readonly hasReplacedPods?: boolean;
   readonly failedPath?: string;
+  /** Replaces the search of the logs and the source of the metrics. */
+  readonly answer?: () => Promise<never>;
   readonly changes?: readonly (readonly [atSeconds: number, change: Partial<RecordedChange>])[];
 }
 
@@ -182,8 +184,8 @@ describe('the comparison of before and after', () => {
       store,
       view as typeof objects.view,
       simulated.clock,
-      metrics,
-      logsOf(story, onsetMs),
+      story.answer ? { answer: story.answer } : metrics,
+      story.answer ?? logsOf(story, onsetMs),
     );
     const reader = { mayReadLogs: () => true, mayList: () => true };
     let found: readonly Finding[] | undefined;
@@ -356,6 +358,35 @@ describe('the comparison of before and after', () => {
     );
     assert.match(lines[1]!, /anna changed api: variable PAUSE 0 → 8$/);
   });
+
+  it('shows the fault of its user for an object that has none itself', async () => {
+    const titlesFor = async (story: Story, kind: string, name: string, includesUsers = true) =>
+      (await diagnose(story, { about: { kind, namespace: 'default', name }, includesUsers })).map(
+        ({ title }) => title,
+      );
+    const outage = await titlesFor({ requests: FAILING }, 'Deployment', 'web');
+    assert.equal(outage.length, 1);
+    assert.deepEqual(await titlesFor({ requests: FAILING }, 'Deployment', 'api'), outage);
+    assert.deepEqual(await titlesFor({ requests: FAILING }, 'Secret', 'keys'), outage);
+    assert.deepEqual(await titlesFor({ requests: FAILING }, 'Deployment', 'blog'), []);
+    assert.deepEqual(await titlesFor({ requests: FAILING }, 'Deployment', 'api', false), []);
+    const stuck: Story = { logs: { api: ['job # done', 'The queue is sealed.'] } };
+    assert.match((await titlesFor(stuck, 'Secret', 'keys')).join(), /api no longer logs/);
+    assert.deepEqual(await titlesFor(stuck, 'Deployment', 'blog'), []);
+  });
+
+  for (const [how, answer] of Object.entries<Story['answer']>({
+    'do not arrive': () => new Promise(() => {}),
+    'cannot be read': () => Promise.reject(new Error('no link')),
+  })) {
+    it(`notes that a fault may be missing if logs and metrics ${how}`, async () => {
+      const [note] = await linesOf({ ...KILLED, answer: answer! });
+      assert.match(
+        note!,
+        /^note: .* not examined: the metrics of requests; the logs of Deployment .* and 1 more$/,
+      );
+    });
+  }
 
   it('finds visitors who give up, and successes that have become client errors', async () => {
     const [gaveUp] = await linesOf({
