@@ -34,7 +34,7 @@ export interface NodeTraits {
   /** Whether the node has a driver other than the built-in `process` driver. */
   readonly offersOtherDriver: boolean;
   readonly allocatable: NodeAllocatable;
-  /** The size of an image that the node already has, by full image name; 0 if the node lacks the image. */
+  /** How much of an image the node probably has already, by full image name. */
   readonly imageBytes: (image: string) => number;
 }
 
@@ -113,16 +113,27 @@ export function nodeTraits(node: Stored<'Node'>): NodeTraits {
   };
 }
 
+/** Versions of one repository mostly differ in their last layers, so another version counts with this share of its size. */
+const SHARED_LAYERS = 0.8;
+
+const repositoryOf = (image: string): string => image.replace(/(:[^:/@]+)?(@.*)?$/, '');
+
 /** Reads the images only when they are first asked for. */
 function sizesOfImages({ status }: Stored<'Node'>): (image: string) => number {
   let sizes: ReadonlyMap<string, number> | undefined;
   return (image) => {
     sizes ??= new Map(
       (status?.images ?? []).flatMap(({ names = [], sizeBytes = 0 }) =>
-        names.map((name) => [fullImageName(name), sizeBytes]),
+        names.map(fullImageName).flatMap(
+          (name) =>
+            [
+              [name, sizeBytes],
+              [repositoryOf(name), SHARED_LAYERS * sizeBytes],
+            ] as const,
+        ),
       ),
     );
-    return sizes.get(image) ?? 0;
+    return sizes.get(image) ?? sizes.get(repositoryOf(image)) ?? 0;
   };
 }
 

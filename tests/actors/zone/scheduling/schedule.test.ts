@@ -282,6 +282,22 @@ describe('scheduling/schedule', () => {
     assert.equal(message(decision!), 'placed on a');
   });
 
+  it('prefers a node with another version of the image, but less than one with the image itself', () => {
+    const holding = (node: string, name: string): ReturnType<typeof nodeView> =>
+      nodeView(node, { images: [{ names: [name], sizeBytes: 300_000_000 }] });
+    const spec = { containers: [{ name: 'c', image: 'registry:5000/web:2' }] };
+    const placeOn = (...nodes: ReturnType<typeof nodeView>[]): string =>
+      message(schedule(clusterView(nodes), [waitingPod('p', spec)], random())[0]!);
+    const others = [nodeView('a'), holding('b', 'registry:5000/blog:2')];
+    for (const earlier of ['registry:5000/web:1', `registry:5000/web@sha256:${'a'.repeat(64)}`]) {
+      assert.equal(placeOn(...others, holding('c', earlier)), 'placed on c');
+      assert.equal(
+        placeOn(holding('c', earlier), holding('d', 'registry:5000/web:2')),
+        'placed on d',
+      );
+    }
+  });
+
   it('gives the same placements for the same seed, and others among equals for another', () => {
     const nodes = Array.from({ length: 20 }, (_, at) => nodeView(`n${at}`));
     const pods = Array.from({ length: 10 }, (_, at) => waitingPod(`p${at}`));
