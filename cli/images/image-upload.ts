@@ -122,11 +122,23 @@ async function sendBlobs(
   const failures: unknown[] = [];
   const send = async (blob: (typeof due)[number]): Promise<void> => {
     let offset = blob.start;
-    for await (const bytes of chunksFrom(blob.content, blob.start)) {
-      if (failures.length > 0) return;
-      const encoded = await encode(bytes, transfer.isCurrentPeer);
+    const sendChunk = async (encoded: object, sizeBytes: number): Promise<void> => {
       offset = (await sendPiece(transfer, blob, { offset, ...encoded })).hereBytes;
-      bar?.advance(bytes.length);
+      bar?.advance(sizeBytes);
+    };
+    let sending = Promise.resolve();
+    try {
+      // The next chunk is read and compressed while the one before is on its way.
+      for await (const bytes of chunksFrom(blob.content, blob.start)) {
+        const encoded = await encode(bytes, transfer.isCurrentPeer);
+        await sending;
+        if (failures.length > 0) return;
+        sending = sendChunk(encoded, bytes.length).catch(
+          (error: unknown) => void failures.push(error),
+        );
+      }
+    } finally {
+      await sending;
     }
   };
   // All transfers end before the caller removes their files.
