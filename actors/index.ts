@@ -38,6 +38,8 @@ export {
   removeVolumes,
 } from './peer/host/host-removal.ts';
 
+export { userText, type ChangeObject } from './objects/history/change.ts';
+export { fieldText } from './objects/history/field-changes.ts';
 export { dataChangedMs } from './kinds/meta/data-changes.ts';
 export {
   explanationOf,

@@ -207,7 +207,9 @@ const uses = (user: Symptom, used: Subject, seen: Observations): boolean =>
 /** Whether the object may be behind a fault that shows only in one of its users. */
 const isSuspect = (root: RootCause, subject: Subject, seen: Observations): boolean =>
   isFault(root) &&
-  (root.symptom.isUnexplained === true || root.symptom.log !== undefined) &&
+  (root.symptom.isUnexplained === true ||
+    root.symptom.log !== undefined ||
+    root.symptom.kind === 'Service') &&
   subject.namespace !== '' &&
   uses(root.symptom, subject, seen);
 

@@ -56,14 +56,13 @@ export const findingOf = (root: RootCause): Symptom => ({
 function isUndoBetter({ edit }: Remedy, undo: Remedy, cause: string): boolean {
   const { edit: changed } = undo;
   const showsValues = changed !== undefined && !['Secret', 'ConfigMap'].includes(changed.kind);
-  if (edit !== undefined)
-    return undo.request !== undefined || (showsValues && idOf(changed) === idOf(edit));
-  return (
-    showsValues &&
-    `${cause} `
-      .toLowerCase()
-      .includes(`${changed.kind.toLowerCase()} ${changed.namespace}/${changed.name} `)
+  if (edit !== undefined && undo.request !== undefined) return true;
+  if (!showsValues) return false;
+  const { kind, namespace, name } = changed;
+  const isNamed = [`${namespace}/${name}`, name].some((one) =>
+    `${cause} `.toLowerCase().includes(`${kind.toLowerCase()} ${one} `),
   );
+  return isNamed || (edit !== undefined && idOf(changed) === idOf(edit));
 }
 
 /** The remedy of a known cause usually comes first. */
@@ -84,8 +83,22 @@ export function remediesOf(
 }
 
 function withComparison(finding: Symptom, comparison: Comparison): Finding {
-  const { observations, sinceMs } = comparison;
-  const { why, isUnexplained, onset } = finding;
+  const { observations, sinceMs, culprits = [] } = comparison;
+  const { why, isUnexplained, onset, affects = [] } = finding;
+  // The cause shares the verdict, so that no page calls it healthy.
+  const further = culprits
+    .filter(
+      (one, index) =>
+        ![finding, ...affects, ...culprits.slice(0, index)].some(
+          (known) => idOf(known) === idOf(one),
+        ),
+    )
+    .map(({ kind, namespace, name }) => ({
+      kind,
+      namespace,
+      name,
+      text: `${subjectText({ kind, namespace, name })} has the cause`,
+    }));
   // How requests fail says less than what has changed.
   const isReplaced = onset !== undefined && observations.length > 0;
   const unknown = why === undefined ? 'the cause is unknown' : `${why}; the cause is unknown`;
@@ -100,6 +113,7 @@ function withComparison(finding: Symptom, comparison: Comparison): Finding {
             ? why
             : unknown,
     observations,
+    affects: [...affects, ...further],
     remedies: remediesOf(finding, comparison),
     sinceMs: observations.length > 0 ? (sinceMs ?? finding.sinceMs) : (finding.sinceMs ?? sinceMs),
   };

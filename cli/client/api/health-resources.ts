@@ -7,6 +7,7 @@ import type {
   AlertSettings,
   DiagnosisObject,
   ExplanationObject,
+  ChangeObject,
   FindingObject,
   Forecast,
   ObjectTypes,
@@ -30,6 +31,8 @@ export const healthResources = (send: SendJson) => ({
   probes: skeinCollection<Probe>(send, 'Probe', 'probes'),
   findings: (namespace: string) =>
     skeinCollection<FindingObject>(send, 'Finding', 'findings', namespace),
+  changes: (namespace: string) =>
+    skeinCollection<ChangeObject>(send, 'Change', 'changes', namespace),
   explanations: (namespace: string) =>
     skeinCollection<ExplanationObject>(send, 'Explanation', 'explanations', namespace),
   lossForecasts: skeinCollection<{ readonly status: Forecast }>(

@@ -24,6 +24,7 @@ import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import { fullName, targetsOf } from '../../client/resources.ts';
 import { cloudflareFinding, isPublicSite } from '../cloudflare-check.ts';
+import { latestChangesText } from '../latest-changes.ts';
 import { zoneLossText } from '../why-zone.ts';
 import { fetchForecast, forecastText } from '../../output/forecast-text.ts';
 import { replicasText, priceText } from '../../zones/evacuation-text.ts';
@@ -81,10 +82,13 @@ const findingsText = (findings: readonly FindingObject[]): string =>
 const isWell = (items: readonly FindingObject[]): boolean =>
   items.every(({ status }) => status.impact === 'note');
 
+const isFailing = ({ status: { impact } }: FindingObject): boolean =>
+  impact === 'outage' || impact === 'degraded';
+
 /** What lacks ready pods, for a time that is still normal during a start. */
 function startingText(starting: readonly FindingObject[], what: string): string {
   const lines = starting
-    .filter(({ status: { impact } }) => impact === 'outage' || impact === 'degraded')
+    .filter(isFailing)
     .map(
       ({ status: { title, cause } }) => `  ${title}${cause === undefined ? '' : `: ${cause}`}\n`,
     );
@@ -98,6 +102,7 @@ async function printFindings(
   items: readonly FindingObject[],
   what: string,
   listStarting?: () => Promise<readonly FindingObject[]>,
+  changesText?: () => Promise<string>,
 ): Promise<void> {
   const format = outputFormat(args.text('output'));
   if (format === 'json' || format === 'yaml') {
@@ -107,23 +112,25 @@ async function printFindings(
   }
   const isComplete = items.every(({ status }) => status.rule !== NOT_EXAMINED);
   const where = isComplete ? what : `${what}, as far as it was examined`;
-  const verdict = isWell(items) ? startingText((await listStarting?.()) ?? [], where) : '';
+  const verdict = isWell(items)
+    ? startingText((await listStarting?.()) ?? [], where) + ((await changesText?.()) ?? '')
+    : '';
   terminal.out([findingsText(items), verdict].filter(Boolean).join('\n'));
 }
 
-/** For an object without a fault of its own: the faults of its users, which it may have caused. */
+/** For an object that does not fail itself: the faults of its users, which it may have caused. */
 async function usersText(
   { client, namespace }: Session,
   about: string,
   own: readonly FindingObject[],
 ): Promise<string> {
-  if (!isWell(own)) return '';
+  if (own.some(isFailing)) return '';
   const query = { about, users: 'true', logs: 'true' };
   const found = (await unlessUnavailable(listFindings(client, namespace, query))) ?? [];
-  const faults = found.filter((finding) => !isWell([finding]));
+  const faults = found.filter(isFailing);
   return faults.length === 0
     ? ''
-    : `${about} shows no fault itself, but it may be the cause where it is used:\n\n${findingsText(faults)}`;
+    : `${about} does not fail itself, but it may be the cause where it is used:\n\n${findingsText(faults)}`;
 }
 
 /** Adds what fails in front of the cluster, if the cluster has a route for the URL. */
@@ -154,8 +161,12 @@ async function whyAnything(invocation: Invocation, url: string | undefined): Pro
   ) {
     await requireNamespace(client, namespace);
     const found = await withEdge(await list(namespace), url);
-    return printFindings(invocation, found, `in namespace ${namespace}`, () =>
-      listStarting(namespace),
+    return printFindings(
+      invocation,
+      found,
+      `in namespace ${namespace}`,
+      () => listStarting(namespace),
+      () => latestChangesText(client, namespace),
     );
   }
   const { items, within } = await listEverywhere(session, list);
@@ -165,6 +176,7 @@ async function whyAnything(invocation: Invocation, url: string | undefined): Pro
     await withEdge(within === undefined ? items : mergeFindings(items), url),
     where,
     async () => mergeFindings((await listEverywhere(session, listStarting)).items),
+    () => latestChangesText(client, within === undefined ? '' : namespace),
   );
 }
 

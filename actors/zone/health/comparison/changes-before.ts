@@ -32,9 +32,13 @@ const HALF_LIFE_MS = 2 * MINUTE_MS;
 const CREATION_MS = 30_000;
 /** A change of an object that nothing links to the fault is of interest only this soon before it. */
 const COINCIDENCE_MS = 90_000;
+/** A workload that starts this soon after a change of its configuration was restarted for it. */
+const RESTART_MS = 8_000;
 const FIELDS_LIMIT = 2;
 /** How much likelier a change is when a log line or a limit points to it. */
 const CONFIRMED = 3;
+/** The same, when a log line has only a word of the changed name, as "password" is one of DB_PASSWORD. */
+const HINTED = 1.5;
 /** The weights of changes that rarely break anything, and of those that add a setting. */
 const RARELY = 0.3;
 const ADDITION = 0.6;
@@ -45,7 +49,7 @@ export interface ChangeFacts {
   readonly onset: Onset;
   /** Whether the onset is the present moment, because nothing tells when the fault began. */
   readonly isOngoing: boolean;
-  /** The other observations, and the lines that are new in the logs. They may point to a change. */
+  /** The other observations, and the new log lines and known causes. They may point to a change. */
   readonly others: readonly Observation[];
   readonly newLines: readonly string[];
   readonly mayList: MayList;
@@ -83,20 +87,24 @@ function fieldWeight(kind: string, change: FieldChange): number {
   return isNewVariable || change.field.endsWith(' added') ? ADDITION : 1;
 }
 
-/** Whether a new log line has the field's name or its new value, or a limit that the field sets is reached. */
-function isConfirmed(
+/** More than 1 if a new log line has the field's name or its new value, or a limit that the field sets is reached. */
+function confirmationOf(
   { field, after }: FieldChange,
   owner: Subject,
   { others, newLines }: ChangeFacts,
-): boolean {
+): number {
   const name = /(?:\.env\.|^(?:key|variable|file) )(\S+)/.exec(field)?.[1];
   const words = [name, after].filter(
     (word) => word !== undefined && /^(?=.*[a-z]).{4,}$/i.test(word),
   );
-  return (
+  const isConfirmed =
     newLines.some((line) => words.some((word) => line.includes(word!))) ||
-    others.some(({ about, fields }) => about && idOf(about) === idOf(owner) && fields?.test(field))
-  );
+    others.some(({ about, fields }) => about && idOf(about) === idOf(owner) && fields?.test(field));
+  if (isConfirmed) return CONFIRMED;
+  const longWordsOf = (text = ''): readonly string[] =>
+    text.toLowerCase().match(/[a-z]{5,}/g) ?? [];
+  const logged = new Set(newLines.flatMap((line) => longWordsOf(line)));
+  return longWordsOf(name).some((word) => logged.has(word)) ? HINTED : 1;
 }
 
 /** A variable or a command line may contain a password. */
@@ -141,7 +149,12 @@ function configurationEffect(
     ),
   );
   if (start !== undefined)
-    return { effectiveMs: Math.min(start, latestMs), factor: 0.9, restarts: user };
+    // A later start has another reason, which is a little likelier.
+    return {
+      effectiveMs: Math.min(start, latestMs),
+      factor: start - atMs < RESTART_MS ? 1 : 0.9,
+      restarts: user,
+    };
   return { factor: isMounted || user.pods.length === 0 ? 1 : RARELY };
 }
 
@@ -202,7 +215,7 @@ function recordedCandidates(namespace: string, facts: ChangeFacts): readonly Can
     const isUndone = (field: FieldChange): boolean => later.some((one) => restores(one, field));
     const weightOf = (field: FieldChange): number =>
       fieldWeight(kind, field) *
-      (isConfirmed(field, subject, facts) ? CONFIRMED : 1) *
+      confirmationOf(field, subject, facts) *
       (isUndone(field) ? RARELY : 1);
     const fields = change.fields.toSorted((a, b) => weightOf(b) - weightOf(a));
     const users = isConfiguration ? neighbourhood.usersOf(subject) : [];

@@ -43,6 +43,8 @@ export interface Comparison {
   readonly remedies: readonly Remedy[];
   /** Whether an observation explains the fault by itself. */
   readonly hasCause: boolean;
+  /** The workloads that such observations are about. */
+  readonly culprits?: readonly Subject[];
   /** The last line of each new template in the log of the failing workload. Undefined if that log was not compared. */
   readonly newLines: readonly LogLine[] | undefined;
 }
@@ -179,7 +181,10 @@ export async function compare(
     onset: onset ?? { earliestMs: seen.nowMs, latestMs: seen.nowMs },
     isOngoing: onset === undefined,
     others,
-    newLines: logs.flatMap(lastLinesOf).map(({ text }) => text),
+    newLines: [
+      ...logs.flatMap(lastLinesOf).map(({ text }) => text),
+      ...symptoms.flatMap(({ why, isUnexplained }) => (isUnexplained === true ? [] : (why ?? []))),
+    ],
     mayList,
     hidesValues,
     seen,
@@ -192,6 +197,7 @@ export async function compare(
   return {
     ...rank(shown, isOfOnePod ? others.map((one) => ({ ...one, rulesOutChanges: true })) : others),
     hasCause: others.some(({ isCause }) => isCause),
+    culprits: others.flatMap(({ isCause, about }) => (isCause === true ? (about ?? []) : [])),
     sinceMs:
       onset &&
       (onset.latestMs - onset.earliestMs > CLOCK_SLACK_MS

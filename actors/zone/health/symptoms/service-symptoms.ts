@@ -280,6 +280,7 @@ function portProblems(
           ? [editRemedy('Make the program listen at that port, on all addresses', owner)]
           : []),
       ],
+      workloads: owner === undefined ? [] : [owner],
       normalUntilMs: readinessSinceMs(pod) + (open === undefined ? LISTEN_MS : APPLY_MS),
       afterMs: isTotal
         ? open === undefined

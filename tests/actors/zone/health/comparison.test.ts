@@ -249,6 +249,18 @@ describe('the comparison of before and after', () => {
     assert.match(lines.at(-1)!, /Secret keys/);
   });
 
+  it('prefers the change of a setting of which a new log line has a word', async () => {
+    const lines = await linesOf({
+      requests: FAILING,
+      logs: { api: ['GET / 200', 'The password is not valid.'] },
+      changes: [
+        [-10, changed('api', 'main.env.DB_PASSWORD', 'a', 'b')],
+        [-8, changed('web', 'main.env.COLOUR', 'red', 'blue')],
+      ],
+    });
+    assert.match(lines[1]!, /changed api: variable DB_PASSWORD/);
+  });
+
   it('puts an undo before a workaround if the cause names the changed object', () => {
     const edit = { kind: 'NetworkPolicy', namespace: 'shop', name: 'db' };
     const firstFor = (why: string): string =>
@@ -258,6 +270,15 @@ describe('the comparison of before and after', () => {
       )[0]!.text;
     assert.equal(firstFor('networkpolicy shop/db keeps the proxies out'), 'Undo');
     assert.equal(firstFor('networkpolicy shop/db-2 keeps the proxies out'), 'Add a policy');
+    const service = { ...edit, kind: 'Service' };
+    const [first] = remediesOf(
+      {
+        why: 'it names db:80, but Service db has only the port 81',
+        remedies: [{ text: 'Use 81', edit: { ...edit, kind: 'Deployment' } }],
+      },
+      { remedies: [{ text: 'Undo', edit: service }], hasCause: false },
+    );
+    assert.equal(first!.text, 'Undo');
   });
 
   it('names the change, the limit and the new line, and passes over harmless and later changes', async () => {
