@@ -7,8 +7,12 @@ import { cachedDataVersionTag, getHeapSpaceStatistics, setFlagsFromString } from
 
 const LARGE_HEAP_BYTES = 128 * 1024 * 1024;
 const SMALL_MACHINE_BYTES = 1024 * 1024 * 1024;
-/** The young generation may double while the heap is this many times as large. V8 has an upper limit of its own. */
-const HEAP_PER_YOUNG_BYTE = { small: 64, large: 24 } as const;
+const ROOMY_MACHINE_BYTES = 4 * SMALL_MACHINE_BYTES;
+/**
+ * The young generation may double while the heap is this many times as large. V8 has an upper limit of its own, and
+ * shrinks it when the load ends. With a large heap, the ratio of 24 costs a tenth of the writes per second.
+ */
+const HEAP_PER_YOUNG_BYTE = { small: 64, large: 24, roomy: 4 } as const;
 /** A small buffer that is retained keeps its whole pool in memory. Node 24 has pools of 64 KiB. */
 const BUFFER_POOL_BYTES = 8 * 1024;
 
@@ -24,7 +28,9 @@ export interface HeapSizes {
 export function heapFlagsFor({ usedBytes, youngBytes, machineBytes }: HeapSizes): string {
   const machine = machineBytes <= SMALL_MACHINE_BYTES ? 'small' : 'large';
   const growthPercent = machine === 'small' || usedBytes < LARGE_HEAP_BYTES ? 30 : 50;
-  const youngFactor = youngBytes * HEAP_PER_YOUNG_BYTE[machine] < usedBytes ? 2 : 1;
+  const isRoomy = machineBytes > ROOMY_MACHINE_BYTES && usedBytes >= LARGE_HEAP_BYTES;
+  const youngFactor =
+    youngBytes * HEAP_PER_YOUNG_BYTE[isRoomy ? 'roomy' : machine] < usedBytes ? 2 : 1;
   return `--heap-growing-percent=${growthPercent} --semi-space-growth-factor=${youngFactor}`;
 }
 

@@ -63,19 +63,25 @@ async function measure(site: Site, archive: string): Promise<Readonly<Record<str
   const endLink = await moveAway(site);
   try {
     const first = await secondsFor('skein deploy');
-    const steps = {
+    const changeLine = 'echo "# $(date +%s%N)" >> web/app.py; skein deploy';
+    const times: Record<string, number[]> = {};
+    const repeat = async (steps: Readonly<Record<string, string>>): Promise<void> => {
+      for (let round = 0; round < Number(options.rounds); round++) {
+        for (const [name, script] of Object.entries(steps)) {
+          // The old pods of the last step end meanwhile.
+          await runOnLaptop(site, 'sleep 3');
+          (times[name] ??= []).push(await secondsFor(script));
+        }
+      }
+    };
+    await repeat({
       build: 'buildah build --layers --format=docker web',
       unchanged: 'skein deploy',
-      changedLine: 'echo "# $(date +%s%N)" >> web/app.py; skein deploy',
-    };
-    const times: Record<string, number[]> = {};
-    for (let round = 0; round < Number(options.rounds); round++) {
-      for (const [name, script] of Object.entries(steps)) {
-        // The old pods of the last step end meanwhile.
-        await runOnLaptop(site, 'sleep 3');
-        (times[name] ??= []).push(await secondsFor(script));
-      }
-    }
+      changedLine: changeLine,
+    });
+    // Only the responses of a service with a host are checked.
+    await runOnLaptop(site, "sed -i '/x-skein: { host/d' compose.yaml; skein deploy");
+    await repeat({ changedLineUnchecked: changeLine });
     console.error(archive, times);
     return {
       first,

@@ -23,4 +23,8 @@ describe('the young generation', () => {
       [4, 1, 64],
     );
   });
+
+  it('grows sooner with a large heap if the machine has room', () => {
+    assert.deepEqual([youngMbAt(170, 16_000), youngMbAt(170, 4_000)], [64, 8]);
+  });
 });

@@ -201,9 +201,12 @@ const shownForSelection = async (
 ): Promise<ReadonlyMap<KeyValue, KubernetesObject>> =>
   needsAskedVersion ? convertedItems(exchange, texts) : new Map();
 
+/** The items of a list of this size are held until it is sent. They are mostly in the cache anyway. */
+const HELD_LIMIT_BYTES = 16 << 20;
+
 /**
- * Encodes all items first, for their total length. If the list is larger than the cache, its items are encoded again
- * while it is sent, so that no list needs much memory.
+ * Encodes all items first, for their total length. Those of a larger list are looked up or encoded again while it is
+ * sent, so that no list needs much memory.
  */
 async function encodedList(
   exchange: Exchange,
@@ -212,9 +215,13 @@ async function encodedList(
   itemOf: (text: KeyValue) => Uint8Array,
 ): Promise<ApiResponse> {
   let length = 0;
+  let held: Uint8Array[] | undefined = [];
   const pace = createPace(exchange.gateway.clock);
   for (const text of texts) {
-    length += itemOf(text).length;
+    const item = itemOf(text);
+    length += item.length;
+    if (length > HELD_LIMIT_BYTES) held = undefined;
+    held?.push(item);
     const rest = pace.rest();
     if (rest !== undefined) await rest;
   }
@@ -222,7 +229,7 @@ async function encodedList(
     type: 'pieces',
     status: 200,
     headers: { 'content-type': CONTENT_TYPES.protobuf, ...warningHeaders(exchange) },
-    chunks: listFrame(head, length, mapped(texts, itemOf)),
+    chunks: listFrame(head, length, held ?? mapped(texts, itemOf)),
   };
 }
 
