@@ -52,6 +52,7 @@ export const ROUTING_FAULTS: readonly Fault[] = [
     [web(), service({ ports: [{ port: 80 }] }), ingress('target-port')],
     {
       rule: 'wrong-port',
+      affects: ['Ingress/web', 'Deployment/web'],
       says: /refuses connections at port 80; it accepts them at port 8080/,
     },
   ),
@@ -61,6 +62,7 @@ export const ROUTING_FAULTS: readonly Fault[] = [
     [web(), service({ ports: [{ port: 80, targetPort: 'http' }] }), ingress('port-name')],
     {
       rule: 'wrong-port',
+      affects: ['Ingress/web', 'Deployment/web'],
       says: /has no port named http/,
     },
   ),
@@ -70,6 +72,7 @@ export const ROUTING_FAULTS: readonly Fault[] = [
     [web(sh('exec httpd -f -p 127.0.0.1:8080')), service(), ingress('loopback')],
     {
       rule: 'wrong-port',
+      affects: ['Ingress/web', 'Deployment/web'],
       says: /refuses connections at port 8080[^]*127\.0\.0\.1/,
       remedy: 1,
       edits: 's/127.0.0.1://',
