@@ -6,6 +6,7 @@ import { flagsOf } from '../shell/arguments.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
 import { readOptionalFile } from './deploy/local-files.ts';
+import type { Session } from '../client/session.ts';
 import { openProject, type ProjectObjects } from './deploy/project-objects.ts';
 import type { ComposeModel, ComposeProject } from './project.ts';
 import { readProject, type ProjectRequest } from './read/read-project.ts';
@@ -159,16 +160,19 @@ export function projectNamespace(invocation: Invocation, model: Named): string {
   return invocation.args.text('namespace') ?? given ?? existingName(name);
 }
 
-/** The project's objects, in the cluster that the command line or the files name. */
+/** With the cluster that the command line or the files name. */
+export function projectSession(invocation: Invocation, model: Named): Promise<Session> {
+  // The credential of a CI job is for one cluster, and does not have the user's names for contexts.
+  const isInCi = invocation.terminal.environment[CREDENTIAL_VARIABLE] !== undefined;
+  return invocation.session(isInCi ? undefined : destinationOf(model).context);
+}
+
 export async function connectProject(
   invocation: Invocation,
   model: Named,
 ): Promise<ProjectObjects> {
-  // The credential of a CI job is for one cluster, and does not have the user's names for contexts.
-  const isInCi = invocation.terminal.environment[CREDENTIAL_VARIABLE] !== undefined;
-  const session = await invocation.session(isInCi ? undefined : destinationOf(model).context);
   return openProject(
-    session,
+    await projectSession(invocation, model),
     model.name,
     projectNamespace(invocation, model),
     invocation.terminal.interrupted,

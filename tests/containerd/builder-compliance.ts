@@ -7,6 +7,7 @@ import { PassThrough } from 'node:stream';
 import type { ComposeBuild } from '../../cli/compose/project.ts';
 import {
   findBuilder,
+  type Builder,
   type BuildRequest,
   type BuiltImage,
 } from '../../cli/compose/build/builder.ts';
@@ -50,25 +51,31 @@ function createProject(name: string, { directory, environment }: BuilderSetup) {
   const errStream = Object.assign(new PassThrough(), { isTTY: false });
   const err = (text: string): void => void errStream.write(text);
   const terminal = { environment, err, errStream, interrupted: interrupt.signal };
+  let found: Promise<Builder> | undefined;
+  const builder = (): Promise<Builder> =>
+    (found ??= findBuilder(terminal as unknown as Terminal, name));
+  const requestFor = (
+    build: Partial<ComposeBuild>,
+    more: Partial<BuildRequest> = {},
+  ): BuildRequest => ({
+    tag: 'shop-web',
+    build: { context, network: 'host', ...build },
+    secrets: { token: { name: 'token', environment: 'TOKEN' } },
+    environment: { TOKEN: 'hidden' },
+    platforms: [`linux/${OWN}`],
+    ...more,
+  });
+  const scratch = (): string => mkdtempSync(join(directory, 'build-'));
   return {
     interrupt,
     errStream,
     write: (path: string, text: string): void => writeFileSync(join(context, path), text),
+    begin: async (build: Partial<ComposeBuild>): Promise<void> =>
+      (await builder()).begin!(requestFor(build), scratch()),
     build: async (
       build: Partial<ComposeBuild>,
-      more: Partial<BuildRequest> = {},
-    ): Promise<BuiltImage> => {
-      const builder = await findBuilder(terminal as unknown as Terminal, name);
-      const request = {
-        tag: 'shop-web',
-        build: { context, network: 'host', ...build },
-        secrets: { token: { name: 'token', environment: 'TOKEN' } },
-        environment: { TOKEN: 'hidden' },
-        platforms: [`linux/${OWN}`],
-        ...more,
-      };
-      return builder.build(request, mkdtempSync(join(directory, 'build-')));
-    },
+      more?: Partial<BuildRequest>,
+    ): Promise<BuiltImage> => (await builder()).build(requestFor(build, more), scratch()),
   };
 }
 
@@ -110,6 +117,24 @@ export function testBuilder(name: string, setup: () => BuilderSetup): void {
     assert.deepEqual([partial.digest, partial.contents], [changed.digest, changed.contents]);
     // Docker can only save all layers.
     assert.equal(partial.blobs.length, name === 'docker' ? changed.blobs.length : 3);
+  });
+
+  it('uses a build that was begun early, unless another one may have taken its name', async () => {
+    const { write, begin, build } = createProject(name, setup());
+    const section = { dockerfile_inline: `${BASE}COPY app /app\n` };
+    write('app', '1');
+    const [, first] = await Promise.all([begin(section), build(section)]);
+
+    await begin(section);
+    write('app', '2');
+    assert.equal((await build(section, { earlier: first.contents })).digest, first.digest);
+
+    await begin(section);
+    write('app', '1');
+    assert.equal((await build(section)).digest, first.digest);
+
+    await begin({ dockerfile_inline: `${BASE}RUN exit 1` });
+    assert.equal((await build(section)).digest, first.digest);
   });
 
   it('gives a variable the value of a changed argument, without a RUN after it', async () => {

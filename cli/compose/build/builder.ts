@@ -49,7 +49,18 @@ export interface Builder {
   readonly name: string;
   /** `directory` is an empty temporary folder. It holds the image's blobs until the caller removes it. */
   readonly build: (request: BuildRequest, directory: string) => Promise<BuiltImage>;
+  /** Builds for the first platform without an export. The next `build` waits for that, and may use it. Never rejects. */
+  readonly begin?: (request: BuildRequest, directory: string) => Promise<void>;
 }
+
+interface BegunBuild {
+  readonly key: string;
+  readonly imageId: Promise<string | undefined>;
+  isRunning: boolean;
+}
+
+const keyOf = (request: BuildRequest, platform: string): string =>
+  JSON.stringify({ ...request, platforms: [platform], earlier: undefined });
 
 interface PlatformImage extends Pick<BuiltImage, 'layers' | 'config'> {
   readonly platform: string;
@@ -215,6 +226,23 @@ function createBuilder(terminal: Terminal, program: string, backend: BuildBacken
     return id && `sha256:${id}`;
   }
 
+  let begun: BegunBuild | undefined;
+
+  async function imageIdFor(
+    request: BuildRequest,
+    platform: string,
+    directory: string,
+  ): Promise<string | undefined> {
+    const { key, imageId, isRunning } = begun ?? {};
+    begun = undefined;
+    if (key === keyOf(request, platform)) {
+      const id = await imageId;
+      // An export goes by the local name, which another command may have given to its image since the build ended.
+      if (isRunning === true || `${platform} ${id}` === request.earlier?.identity) return id;
+    } else await imageId?.catch(() => undefined);
+    return buildPlatform(request, platform, directory);
+  }
+
   async function exportImage(
     { tag, earlier }: BuildRequest,
     imageId: string | undefined,
@@ -266,12 +294,20 @@ function createBuilder(terminal: Terminal, program: string, backend: BuildBacken
 
   return {
     name: program,
+    begin: async (request, directory) => {
+      const platform = request.platforms.toSorted()[0]!;
+      const imageId = buildPlatform(request, platform, directory);
+      const build: BegunBuild = { key: keyOf(request, platform), imageId, isRunning: true };
+      begun = build;
+      await imageId.catch(() => undefined);
+      build.isRunning = false;
+    },
     build: async (request, directory) => {
       const platforms = new Set(request.platforms.toSorted());
       const images: PlatformImage[] = [];
       let identity: string | undefined;
       for (const platform of platforms) {
-        const imageId = await buildPlatform(request, platform, directory);
+        const imageId = await imageIdFor(request, platform, directory);
         if (platforms.size === 1 && imageId !== undefined) identity = `${platform} ${imageId}`;
         if (identity !== undefined && identity === request.earlier?.identity)
           return earlierImageOf(request.earlier);

@@ -6,6 +6,7 @@ import { builderFlag, timeoutOf } from '../deploy-flags.ts';
 import { ensureNamespace } from '../deploy/deployment.ts';
 import { builtServices } from '../deploy/images.ts';
 import { rememberBuilds } from '../deploy/known-images.ts';
+import { findBuilder } from '../build/builder.ts';
 import { buildProject } from '../deploy/project-images.ts';
 import { withProjectLock } from '../deploy/project-lock.ts';
 import { withResolution } from '../deploy/pulling.ts';
@@ -69,7 +70,7 @@ export const composeBuildCommand: Command = {
     await ensureNamespace(unlocked, draft);
     await withProjectLock(unlocked, terminal, async ({ objects }) => {
       const built = await withResolution({ objects, terminal }, options, (resolution) =>
-        buildProject(resolution, wanted, args.text('builder')),
+        buildProject(resolution, wanted, () => findBuilder(terminal, args.text('builder'))),
       );
       const hasOwnArguments = args.texts('build-arg').length > 0;
       await rememberBuilds(objects, built, hasOwnArguments ? { hasOwnArguments } : {});

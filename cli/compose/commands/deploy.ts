@@ -7,6 +7,7 @@ import {
   projectFlags,
   projectNamespace,
   projectOf,
+  projectSession,
 } from '../project-flags.ts';
 import { documentOf, formatValue } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
@@ -18,6 +19,8 @@ import {
   previewDeployment,
   projectManifests,
 } from '../deploy/deploy-project.ts';
+import { withEarlyBuild } from '../deploy/early-build.ts';
+import type { ProjectContext } from '../deploy/project-objects.ts';
 import { draftOf } from '../deploy/translation.ts';
 import { builderFlag, registryAuthFlag, timeoutFlag, timeoutOf } from '../deploy-flags.ts';
 import { connectDeployedProject } from '../deployed-project-flags.ts';
@@ -76,7 +79,6 @@ async function deploy(invocation: Invocation, prefersBuild: boolean): Promise<vo
     passesLogins: args.isSet('with-registry-auth') === true,
     timeoutMs,
     prefersBuild,
-    builder: args.text('builder'),
     named: args.positionals,
     recreates: args.isSet('force-recreate') === true,
     deletesVolumes: args.isSet('delete-volumes') === true,
@@ -84,9 +86,18 @@ async function deploy(invocation: Invocation, prefersBuild: boolean): Promise<vo
     allowsEmptyVolumes:
       args.isSet('empty-volumes') === true || args.isSet('delete-volumes') === true,
   };
-  const context = { objects: await connectProject(invocation, project.model), terminal };
-  if (args.isSet('dry-run') === true) return previewDeployment(context, options);
-  const result = await deployProject(await invocation.session(), context, options);
+  const connect = async (): Promise<ProjectContext> => ({
+    objects: await connectProject(invocation, project.model),
+    terminal,
+  });
+  if (args.isSet('dry-run') === true) return previewDeployment(await connect(), options);
+  const session = await projectSession(invocation, project.model);
+  const result = await withEarlyBuild(
+    { client: session.client, terminal },
+    options,
+    args.text('builder'),
+    async (getBuilder) => deployProject(session, await connect(), options, getBuilder),
+  );
   if (format !== undefined) invocation.terminal.out(formatValue(result, format));
 }
 

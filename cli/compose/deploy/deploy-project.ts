@@ -29,7 +29,7 @@ import { checked, clusterTranslator, draftOf, translatorFor } from './translatio
 import type { Session } from '../../client/session.ts';
 import { finishProtection, prepareProtection } from './protection.ts';
 
-export interface DeployOptions extends PullOptions, Pick<ImageOptions, 'prefersBuild' | 'builder'> {
+export interface DeployOptions extends PullOptions, Pick<ImageOptions, 'prefersBuild'> {
   /** The keys of the services that the user has named. A one-shot service among them runs again. */
   readonly named: readonly string[];
   /** Also restarts unchanged services: the named ones, or else all. */
@@ -153,13 +153,14 @@ export async function deployProject(
   session: Session,
   { objects: unlocked, terminal }: ProjectContext,
   options: DeployOptions,
+  getBuilder: ImageOptions['getBuilder'],
 ): Promise<DeployResult> {
-  const { project, draft, prefersBuild, builder, timeoutMs } = options;
+  const { project, draft, prefersBuild, timeoutMs } = options;
   const [commit] = await Promise.all([
     commitOf(project.directory),
     ensureNamespace(unlocked, draft),
   ]);
-  // The lock covers the build, because the end of another deployment unloads the images that nothing uses yet.
+  // The lock covers the upload, because the end of another deployment unloads the images that nothing uses yet.
   return withProjectLock(unlocked, terminal, async ({ objects, origin, setOrigin }) => {
     objects.prefetch();
     const [translate, architectures] = await Promise.all([
@@ -169,7 +170,7 @@ export async function deployProject(
     const resolved = await withResolution(
       { objects, terminal },
       { ...options, architectures },
-      (resolution) => prepareImages(resolution, { prefersBuild, builder, translate }),
+      (resolution) => prepareImages(resolution, { prefersBuild, getBuilder, translate }),
     );
     const app = checked(terminal, translate(resolved));
     await spreadProject({ objects, terminal }, app);

@@ -26,7 +26,7 @@ const repositoryOf = (namespace: string, project: string): string =>
 
 /** If the cluster does not tell, that of the user's own computer is assumed. */
 export async function architecturesOf(
-  { client, namespace }: ProjectObjects,
+  { client, namespace }: Pick<ProjectObjects, 'client' | 'namespace'>,
   isOfAllZones: boolean,
 ): Promise<readonly string[]> {
   const found = await listArchitectures(client, namespace, isOfAllZones);
@@ -36,6 +36,16 @@ export async function architecturesOf(
 /** A Dockerfile may begin with the image of a dependency, so that comes first. */
 export const builtServices = ({ model }: ComposeProject): readonly string[] =>
   inStartOrder(model).filter((key) => model.services[key]!.build !== undefined);
+
+export function buildRequestOf(
+  { model, environment }: ComposeProject,
+  key: string,
+  architectures: readonly string[],
+): BuildRequest {
+  const { build, image: tag = `${model.name}-${objectName(key)}`, platform } = model.services[key]!;
+  const platforms = platform ? [platform] : architectures.map((one) => `linux/${one}`);
+  return { tag, build: build!, secrets: model.secrets ?? {}, environment, platforms };
+}
 
 export interface BuildOptions {
   readonly builder: Builder;
@@ -87,22 +97,15 @@ export async function buildImages(
   options: BuildOptions,
 ): Promise<ReadonlyMap<string, ServiceImage>> {
   const { terminal, architectures } = options;
-  const { model, environment } = project;
+  const { model } = project;
   const record = await readKnownImages(objects);
   const images = new Map<string, ServiceImage>();
   const entries = new Map<string, KnownImage>();
   for (const key of builtServices(project)) {
-    const {
-      build,
-      image: tag = `${model.name}-${objectName(key)}`,
-      platform,
-    } = model.services[key]!;
-    const platforms = platform ? [platform] : architectures.map((one) => `linux/${one}`);
-    const request = { tag, build: build!, secrets: model.secrets ?? {}, environment, platforms };
     const target = {
       key,
       repository: repositoryOf(objects.namespace, model.name) + objectName(key),
-      request,
+      request: buildRequestOf(project, key, architectures),
     };
     const quick = await buildAndSend(objects, options, target, record.get(lastBuildKey(key)));
     // The cluster may have lost or removed what the last build has sent.

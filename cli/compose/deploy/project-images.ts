@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import { matchesImage } from '../../../actors/index.ts';
-import { findBuilder } from '../build/builder.ts';
+import type { Builder } from '../build/builder.ts';
 import type { ComposeProject, ComposeService } from '../project.ts';
 import type { Application } from '../translate/context.ts';
 import { namedAccounts, type ServiceImage } from '../translate/service-image.ts';
@@ -48,6 +48,15 @@ function pulledFirst(
     return !hasDockerfile(service) || (!prefersBuild && !builds.has(key));
   });
 }
+
+/** The service that is built first, if that does not depend on what the cluster has. */
+export const firstBuiltService = (
+  project: ComposeProject,
+  prefersBuild: boolean,
+): string | undefined =>
+  prefersBuild && pulledFirst(project, new Map(), true).length === 0
+    ? builtServices(project)[0]
+    : undefined;
 
 function withoutBuilds(project: ComposeProject, keys: readonly string[]): ComposeProject {
   const services = Object.entries(project.model.services).map(([key, service]) => {
@@ -147,8 +156,8 @@ export async function addAccounts(
 export interface ImageOptions {
   /** Whether a service with both `image` and `build` is built, although its image may be published. */
   readonly prefersBuild: boolean;
-  /** The value of `--builder`. */
-  readonly builder: string | undefined;
+  /** Called only if something has to be built. */
+  readonly getBuilder: () => Promise<Builder>;
   /** Reports no error, since the users are not known yet. */
   readonly translate: Translate;
 }
@@ -156,17 +165,17 @@ export interface ImageOptions {
 export async function buildProject(
   { objects, terminal, architectures }: Resolution,
   project: ComposeProject,
-  wanted: string | undefined,
+  getBuilder: ImageOptions['getBuilder'],
 ): Promise<ServiceImages> {
   if (builtServices(project).length === 0) return new Map();
-  const builder = await findBuilder(terminal, wanted);
+  const builder = await getBuilder();
   return buildImages(objects, project, { builder, terminal, architectures });
 }
 
 /** Pulls and builds what the services need. The caller holds the project's lock. */
 export async function prepareImages(
   resolution: Resolution,
-  { prefersBuild, builder, translate }: ImageOptions,
+  { prefersBuild, getBuilder, translate }: ImageOptions,
 ): Promise<ProjectImages> {
   const { objects, project: given } = resolution;
   const { builds, pending } = await lastBuilds(objects, given);
@@ -181,7 +190,7 @@ export async function prepareImages(
     project,
     kept.map(([key]) => key),
   );
-  const built = new Map([...kept, ...(await buildProject(resolution, toBuild, builder))]);
+  const built = new Map([...kept, ...(await buildProject(resolution, toBuild, getBuilder))]);
   const current = async (): Promise<ProjectImages> => {
     const record = await readKnownImages(objects);
     const images = Object.entries(project.model.services).flatMap(([key, service]) => {

@@ -15,6 +15,7 @@ import { ensureNamespace, showPlan } from './deployment.ts';
 import { isBuiltImage } from './images.ts';
 import { rememberBuilds } from './known-images.ts';
 import { isWorkload, planDeployment, serviceNameOf } from './plan.ts';
+import { findBuilder } from '../build/builder.ts';
 import {
   addAccounts,
   prepareImages,
@@ -178,7 +179,7 @@ export async function prepareRun(
         if (!lacksImage) return addAccounts(resolution, recorded, translate);
         const { images } = await prepareImages(resolution, {
           prefersBuild: needs.builds,
-          builder: undefined,
+          getBuilder: () => findBuilder(terminal, undefined),
           translate,
         });
         const isWanted = (other: string): boolean =>
