@@ -21,7 +21,9 @@ function changeText({ metadata, status }: ChangeObject, nowMs: number): string {
 /** Of the namespace, or of all if it is empty. Empty if nothing was changed or deleted in the last hour. */
 export async function latestChangesText(client: Client, namespace: string): Promise<string> {
   const nowMs = client.clock.wallMs();
-  const changes = (await unlessUnavailable(client.api.changes(namespace).list())) ?? [];
+  const changes =
+    (await unlessUnavailable(client.api.changes(namespace).list({ query: { newest: '20' } }))) ??
+    [];
   const lines = changes
     .filter(
       ({ status: { action, time } }) =>
@@ -32,5 +34,5 @@ export async function latestChangesText(client: Client, namespace: string): Prom
     .map((change) => changeText(change, nowMs));
   return lines.length === 0
     ? ''
-    : `Skein does not judge the content of responses. If that is wrong, these are the latest changes:\n${lines.join('')}`;
+    : `Skein does not read responses. If a site gives wrong answers, look at the latest changes:\n${lines.join('')}`;
 }

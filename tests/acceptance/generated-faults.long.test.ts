@@ -18,11 +18,14 @@ import {
   type Scene,
 } from './generated-faults/incident.ts';
 import { startVisitors } from './generated-faults/visitors.ts';
+import { startSite } from './site.ts';
+import { currentArchive } from '../e2e/released-build.ts';
 import { useSite } from './site-fixture.ts';
 
 const [FIRST = 1, COUNT = 48] = process.env['SKEIN_SEEDS']?.split(':').map(Number) ?? [];
 /** More applications than these would slow each other down on two cores. */
 const BATCH = 16;
+const ALONE_TIMEOUT_MS = 60 * 60_000;
 const CONCURRENT_STARTS = 4;
 /** Rollouts of all applications at once would slow the others down. */
 const STAGGER_MS = 6_000;
@@ -108,9 +111,12 @@ describe('generated faults', () => {
     await Promise.all(
       seeds.map(async (seed, index) => {
         await delay(index * STAGGER_MS);
-        const incident = await causeIncident(scene, started[index]!, seed).catch(
-          (error: unknown) => void failures.set(seed, error),
-        );
+        const incident = await causeIncident(
+          scene,
+          started[index]!,
+          seed,
+          seeds.length === 1,
+        ).catch((error: unknown) => void failures.set(seed, error));
         if (incident === undefined) return;
         incidents.push(incident);
         print(incident);
@@ -119,8 +125,8 @@ describe('generated faults', () => {
     return failures;
   }
 
-  /** A fault such as 100,000 replicas starves the other applications of its cluster before they get their own. */
-  const disturbed: number[] = [];
+  /** A fault such as 100,000 replicas would starve the other applications of its cluster. */
+  const postponed: number[] = [];
 
   for (let first = FIRST; first < FIRST + COUNT; first += BATCH) {
     const seeds = Array.from(
@@ -132,17 +138,28 @@ describe('generated faults', () => {
 
       it('are caused and judged', async () => {
         const failures = await judge(scene(), seeds);
-        disturbed.push(...failures.keys());
+        postponed.push(...failures.keys());
         assert.ok(failures.size < seeds.length, inspect(failures));
       });
     });
   }
 
-  describe('of the seeds that a neighbour has disturbed', function () {
-    const scene = useScene(this);
+  describe('of the seeds that need a cluster of their own', function () {
+    this.timeout(ALONE_TIMEOUT_MS);
 
-    it('are judged in another cluster', async () =>
-      assert.deepEqual(await judge(scene(), disturbed), new Map()));
+    it('are caused and judged', async () => {
+      for (const seed of postponed) {
+        const site = await startSite(MACHINES, [await currentArchive()]);
+        const visitors = startVisitors(site);
+        try {
+          const scene = { site, visitors, cluster: await openFaultCluster(site) };
+          assert.deepEqual(await judge(scene, [seed]), new Map());
+        } finally {
+          await visitors.stop();
+          await site.close();
+        }
+      }
+    });
   });
 
   describe('that broke something', () => {

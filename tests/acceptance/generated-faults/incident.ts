@@ -208,11 +208,20 @@ const deploymentOf = (change: Change): string | undefined =>
       ? change.after.metadata.name
       : undefined;
 
-/** Undefined if no change has broken the site. */
+const SHARED_REPLICAS_LIMIT = 100;
+
+/** Such a change would break the other applications of the cluster, whose triggers would then be wrong. */
+const starvesOthers = (change: Change): boolean =>
+  change.type === 'write' &&
+  ((change.after?.['spec'] as { replicas?: number } | undefined)?.replicas ?? 0) >
+    SHARED_REPLICAS_LIMIT;
+
+/** Undefined if no change has broken the site. Throws if a change needs the cluster to itself, and `isAlone` is false. */
 export async function causeIncident(
   scene: Scene,
   started: Application,
   seed: number,
+  isAlone: boolean,
 ): Promise<Incident | undefined> {
   const random = createSeededRandom(`changes ${seed}`);
   let application = started;
@@ -226,6 +235,7 @@ export async function causeIncident(
     let [change, applied]: [Change?, (Applied | undefined)?] = [];
     while (applied === undefined) {
       change = randomChange(application, random);
+      assert.ok(isAlone || !starvesOthers(change), `${change.text} needs a cluster of its own`);
       applied = await apply(scene, application, change, random);
     }
     const changedMs = Date.now();

@@ -19,7 +19,7 @@ import {
   type Observations,
   type Onset,
 } from '../symptoms/symptom.ts';
-import { closenessOf, inputsOf, namedServices, UNRELATED } from './neighbourhood.ts';
+import { closenessOf, inputsOf, namedServices, templateOf, UNRELATED } from './neighbourhood.ts';
 import type { Neighbour, Neighbourhood } from './neighbourhood.ts';
 import { durationText, type Observation } from './observation.ts';
 import { isRoute } from './route-changes.ts';
@@ -34,6 +34,8 @@ const CREATION_MS = 30_000;
 const COINCIDENCE_MS = 90_000;
 /** A workload that starts this soon after a change of its configuration was restarted for it. */
 const RESTART_MS = 8_000;
+/** How much further away than a Service its other clients are. */
+const SHARING_DISTANCE = 2;
 const FIELDS_LIMIT = 2;
 /** How much likelier a change is when a log line or a limit points to it. */
 const CONFIRMED = 3;
@@ -42,6 +44,8 @@ const HINTED = 1.5;
 /** The weights of changes that rarely break anything, and of those that add a setting. */
 const RARELY = 0.3;
 const ADDITION = 0.6;
+/** So many times the replicas, and so many more, can starve the machines or what the workload uses. */
+const SURGE = { factor: 10, replicas: 20, weight: 2 } as const;
 
 export interface ChangeFacts {
   readonly namespace: string;
@@ -79,6 +83,13 @@ function grows({ field, before, after }: FieldChange): boolean {
 }
 
 function fieldWeight(kind: string, change: FieldChange): number {
+  const before = Number(change.before);
+  const after = Number(change.after);
+  if (
+    change.field === 'replicas' &&
+    after >= Math.max(SURGE.factor * before, before + SURGE.replicas)
+  )
+    return SURGE.weight;
   const isSelected = kind === 'Pod' && change.field.startsWith('labels.');
   const isUncordon = change.field === 'unschedulable' && change.after !== 'true';
   if ((BOOKKEEPING.test(change.field) && !isSelected) || grows(change) || isUncordon) return RARELY;
@@ -161,7 +172,7 @@ function configurationEffect(
 function distanceOf(
   change: RecordedChange,
   subject: Subject,
-  { neighbourhood, namespace }: ChangeFacts,
+  { neighbourhood, namespace, seen: { view } }: ChangeFacts,
 ): number {
   const known = neighbourhood.distanceOf(subject);
   if (known < UNRELATED || subject.namespace === '') return known;
@@ -179,6 +190,16 @@ function distanceOf(
       neighbourhood.workloads.find(({ name }) => change.name.startsWith(`${name}-`))?.distance ??
       known
     );
+  // Another client of a Service can overload it.
+  if (isWorkload(change.kind)) {
+    const shared = namedServices(subject, templateOf(subject, view)?.spec, view).filter((one) =>
+      view.get('Service', one.namespace, one.name),
+    );
+    return Math.min(
+      known,
+      ...shared.map((one) => neighbourhood.distanceOf(one) + SHARING_DISTANCE),
+    );
+  }
   const appliesToAll = /^(NetworkPolicy|LimitRange|ResourceQuota|Role|RoleBinding)$/.test(
     change.kind,
   );

@@ -75,7 +75,7 @@ describe('the comparison of before and after', () => {
         ['web', 'api'].includes(name) && {
           envFrom: [{ secretRef: { name: 'keys', optional: true } }],
         },
-        name === 'web' && { args: ['--backend=http://api/'] },
+        ['web', 'worker'].includes(name) && { args: ['--backend=http://api/'] },
       );
       await cluster.create('Deployment', deployment);
       const service = testService(name);
@@ -259,6 +259,18 @@ describe('the comparison of before and after', () => {
       ],
     });
     assert.match(lines[1]!, /changed api: variable DB_PASSWORD/);
+  });
+
+  it('suspects a surge of the replicas of another client of a dependency', async () => {
+    const firstFor = async (replicas: string): Promise<string> => {
+      const changes = [
+        [-30, changed('api', 'main.env.COLOUR', 'red', 'blue')],
+        [-28, changed('worker', 'replicas', '1', replicas)],
+      ] as const;
+      return (await linesOf({ requests: { '2xx': [1, 1] }, seconds: 8, changes }))[1]!;
+    };
+    assert.match(await firstFor('1000'), /changed worker: replicas 1 → 1000/);
+    assert.match(await firstFor('3'), /changed api/);
   });
 
   it('puts an undo before a workaround if the cause names the changed object', () => {

@@ -198,6 +198,12 @@ describe('a Compose project on simulated machines', () => {
       await database.expectWriting();
       await world.sleep(5);
       assert.match(await skein('why -n shop'), /No problem found in namespace shop/);
+      await skein('scale deployment/web --replicas 2 -n shop');
+      await world.sleep(30);
+      assert.match(
+        await skein('why -n shop'),
+        /latest changes:\n .* changed Deployment shop\/web: replicas 1 → 2/,
+      );
     }));
 
   it('grows a volume that has come back from the trash in a spread namespace', () =>
