@@ -1,17 +1,25 @@
 // Skein in the comparison: `skein up` on one machine, and `skein join` on the others.
 
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { openSync } from 'node:fs';
+import { openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { write } from '../../conformance/kubelet/kubernetes-programs.ts';
 import type { Machine } from '../../containerd/machine.ts';
 import { applyWorkload } from './kubectl.ts';
 import { runOn, type Orchestrator } from './orchestrator.ts';
 
+/** The kernel maps up to 20 MB more of a file that was just written, which would count as resident memory. */
+function readFromDisk(file: string): void {
+  execFileSync('sync', [file]);
+  execFileSync('dd', [`if=${file}`, 'iflag=nocache', 'count=0', 'status=none']);
+  readFileSync(file);
+}
+
 /** `program` is a single executable, or a build's `skein.js`. */
 export function skeinOrchestrator(program: string): Orchestrator {
   const skein = program.endsWith('.js') ? [process.execPath, program] : [program];
+  readFromDisk(program);
   const kubeconfigs = new Map<Machine, string>();
 
   const startPeer = async (
