@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { heapFlagsFor } from '../../runtime/heap-growth.ts';
 
 const MB = 2 ** 20;
+const V8_LIMIT_MB = 64;
 
 /** The size at which the young generation stops growing. */
 function youngMbAt(usedMb: number, machineMb: number): number {
@@ -13,7 +14,7 @@ function youngMbAt(usedMb: number, machineMb: number): number {
       youngBytes: youngMb * MB,
       machineBytes: machineMb * MB,
     }).endsWith('factor=2');
-  return [1, 2, 4, 8, 16, 32, 64].find((youngMb) => !mayGrow(youngMb))!;
+  return [1, 2, 4, 8, 16, 32].find((youngMb) => !mayGrow(youngMb)) ?? V8_LIMIT_MB;
 }
 
 describe('the young generation', () => {
