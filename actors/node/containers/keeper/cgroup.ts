@@ -149,14 +149,17 @@ export function enterCgroup(path: string, pid: number): void {
   }
 }
 
-/** Sends SIGKILL to all processes in a group, if it exists. */
-export function killCgroup(path: string): void {
+/** Signals all other processes in a group, if it exists. */
+export function signalCgroup(path: string, signal: NodeJS.Signals): void {
   tryTo(() => {
     const pids = readFileSync(join(memoryTree(), path, 'cgroup.procs'), 'latin1').split('\n');
     // A process of another pid namespace is listed as 0.
-    for (const pid of pids.map(Number)) if (pid > 0) tryTo(() => process.kill(pid, 'SIGKILL'));
+    for (const pid of pids.map(Number))
+      if (pid > 0 && pid !== process.pid) tryTo(() => process.kill(pid, signal));
   });
 }
+
+export const killCgroup = (path: string): void => signalCgroup(path, 'SIGKILL');
 
 /**
  * The directory of this process's own cgroup in a hierarchy. In a container that sees only its own subtree, this is the

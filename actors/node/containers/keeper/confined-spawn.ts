@@ -4,7 +4,7 @@ import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process'
 import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { withScore } from '../../../objects/containers/processes/oom-score.ts';
-import { inCgroup, makeContainerCgroup } from './cgroup.ts';
+import { inCgroup, makeContainerCgroup, signalCgroup } from './cgroup.ts';
 import type { ProcessConfig, ProcessRights } from './keeper-protocol.ts';
 
 /** A program of util-linux that can set what Node's spawn cannot. */
@@ -35,19 +35,17 @@ export function spawnConfined(
   if (group === undefined) return scored(start);
   makeContainerCgroup(group.path, group.resources);
   // If the program reached its memory limit while the keeper is still in the cgroup, the kernel would kill the keeper.
-  // Its group must not be stopped: Linux passes the SIGSTOP, but not the SIGCONT, to a child that is being forked.
-  let child: ChildProcess | undefined;
-  // A child that could not be started has no pid.
-  const send = (signal: NodeJS.Signals): unknown => child?.pid && process.kill(child.pid, signal);
+  // Its process group must not be stopped: Linux passes the SIGSTOP, but not the SIGCONT, to a child that is being forked.
   const startStopped = (): ChildProcess => {
-    child = start();
-    send('SIGSTOP');
+    const child = start();
+    // The first process may have started others already.
+    signalCgroup(group.path, 'SIGSTOP');
     return child;
   };
   try {
     return inCgroup(group.path, () => scored(startStopped));
   } finally {
-    send('SIGCONT');
+    signalCgroup(group.path, 'SIGCONT');
   }
 }
 

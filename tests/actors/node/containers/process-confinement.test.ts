@@ -197,8 +197,9 @@ describe('a confined process', function () {
     makeTrial(this, 64 * MIB);
     const group = { path: `${TRIAL}/forks`, resources: {} };
     const kill = mock.method(process, 'kill');
-    const child = spawnConfined(['true'], { environment: {}, group }, { detached: true });
+    const child = spawnConfined(['cat'], { environment: {}, group }, { detached: true });
     kill.mock.restore();
+    child.stdin!.end();
     await once(child, 'exit');
     deleteCgroup(TRIAL);
     assert.deepEqual(
