@@ -30,13 +30,13 @@ async function withFindings(
     (error: unknown): readonly FindingObject[] => {
       if (!isUnavailable(error))
         terminal.err(
-          `warning: The health of the services is unknown: ${asFailure(error).message}\n`,
+          `Warning: the health of the services is unknown: ${asFailure(error).message}\n`,
         );
       return [];
     },
   );
   const unexamined = findings.find(({ status }) => status.rule === NOT_EXAMINED);
-  if (unexamined !== undefined) terminal.err(`warning: ${visible(unexamined.status.title)}.\n`);
+  if (unexamined !== undefined) terminal.err(`Warning: ${visible(unexamined.status.title)}.\n`);
   const problems = findings.map(({ status }) => status).filter(({ impact }) => impact !== 'note');
   return services.map((service) => ({
     ...service,
