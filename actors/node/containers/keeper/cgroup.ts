@@ -126,40 +126,20 @@ function oldLimits(resources: ContainerResources): Limits {
   );
 }
 
-/**
- * Runs `act` as a member of the group, so that processes started by it are in the group from the beginning. `act` must
- * be synchronous.
- */
-export function inCgroup<T>(path: string, act: () => T): T {
-  const homes = trees().map((tree) => ({ tree, home: ownGroupIn(tree) }));
-  const moveTo = (directory: string): void =>
-    writeFileSync(join(directory, 'cgroup.procs'), String(process.pid));
-  try {
-    for (const { tree } of homes) moveTo(join(tree, path));
-    return act();
-  } finally {
-    for (const { home } of homes) moveTo(home);
-  }
-}
-
-/** Moves a running process into a group. */
+/** Moves a running process into a group. Throws if the process or the group does not exist. */
 export function enterCgroup(path: string, pid: number): void {
-  for (const tree of trees()) {
-    tryTo(() => writeFileSync(join(tree, path, 'cgroup.procs'), String(pid)));
-  }
+  for (const tree of trees()) writeFileSync(join(tree, path, 'cgroup.procs'), String(pid));
 }
 
-/** Signals all other processes in a group, if it exists. */
-export function signalCgroup(path: string, signal: NodeJS.Signals): void {
+/** Kills all processes in a group, if it exists. */
+export function killCgroup(path: string): void {
   tryTo(() => {
     const pids = readFileSync(join(memoryTree(), path, 'cgroup.procs'), 'latin1').split('\n');
     // A process of another pid namespace is listed as 0.
     for (const pid of pids.map(Number))
-      if (pid > 0 && pid !== process.pid) tryTo(() => process.kill(pid, signal));
+      if (pid > 0 && pid !== process.pid) tryTo(() => process.kill(pid, 'SIGKILL'));
   });
 }
-
-export const killCgroup = (path: string): void => signalCgroup(path, 'SIGKILL');
 
 /**
  * The directory of this process's own cgroup in a hierarchy. In a container that sees only its own subtree, this is the

@@ -123,7 +123,7 @@ function spawnGroup(
       },
       // The process gets a session of its own, so that signals can be sent to its group by its pid.
       detached: true,
-      stdio,
+      stdio: stdio === 'ignore' ? ['ignore', 'ignore', 'ignore'] : stdio,
       ...keeper.user,
     });
   } catch (error) {

@@ -88,7 +88,11 @@ export function execProcess(
     return failed(new SkeinError('unavailable', why));
   }
   if (config.group !== undefined && child.pid !== undefined) {
-    enterCgroup(config.group.path, child.pid);
+    try {
+      enterCgroup(config.group.path, child.pid);
+    } catch {
+      // The command or its container has ended already.
+    }
   }
   // A command may end before it has read its input, and a pipe may break. Neither is an error, because the exit is
   // reported.

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { mock } from 'node:test';
 import { describe, it, type Context } from 'mocha';
 import type {
   ContainerConfig,
@@ -193,22 +192,32 @@ describe('a confined process', function () {
     assert.equal(output, `${64 * MIB}\n0\n${isUnified() ? '1\n' : ''}`);
   });
 
-  it('is stopped at its start without its group, in which a child that is being forked would stay stopped', async function () {
+  it('starts in its cgroup, which its keeper never enters, with exactly its variables and files', async function () {
     makeTrial(this, 64 * MIB);
-    const group = { path: `${TRIAL}/forks`, resources: {} };
-    const kill = mock.method(process, 'kill');
-    const child = spawnConfined(['cat'], { environment: {}, group }, { detached: true });
-    kill.mock.restore();
-    child.stdin!.end();
-    await once(child, 'exit');
+    const group = { path: `${TRIAL}/gate`, resources: {} };
+    const env = { PATH: '/usr/bin:/bin', 'a.b-c': 'one "two"\n$HOME', IFS: 'x', '-u': '' };
+    const outputOf = async (...args: string[]): Promise<string> => {
+      const stdio = ['ignore', 'pipe', 'ignore'] as const;
+      const child = spawnConfined(args, { group }, { cwd: '/', env, stdio });
+      const [output] = await Promise.all([text(child.stdout!), once(child, 'close')]);
+      return output;
+    };
+    const cgroups = await outputOf('cat', '/proc/self/cgroup');
+    const variables = await outputOf('env', '-0');
+    const descriptors = await outputOf('sh', '-c', 'ls /proc/$$/fd; true');
+    // Only a process that runs in the cgroup can reach its limit, and this one does so at once.
+    const full = { path: `${TRIAL}/full`, resources: { memoryLimitBytes: 4_096 } };
+    const stdio = ['ignore', 'ignore', 'ignore'] as const;
+    const starved = spawnConfined(['tail', '/dev/zero'], { group: full }, { cwd: '/', env, stdio });
+    const [code] = await once(starved, 'exit');
     deleteCgroup(TRIAL);
+    assert.ok(cgroups.includes(`:${group.path}\n`), cgroups);
     assert.deepEqual(
-      kill.mock.calls.map((call) => call.arguments),
-      [
-        [child.pid, 'SIGSTOP'],
-        [child.pid, 'SIGCONT'],
-      ],
+      variables.split('\0').slice(0, -1),
+      Object.entries(env).map(([name, value]) => `${name}=${value}`),
     );
+    assert.ok(!descriptors.split('\n').includes('3'), descriptors);
+    assert.notEqual(code, 0);
   });
 
   it('reports OOMKilled when it exceeds its memory limit, and leaves no cgroup behind', async function () {
