@@ -58,8 +58,6 @@ describe('logs of pods that are gone', () => {
     await until(search, (out) => out.includes('first words'));
     const [pod = ''] = (await skein(['get', 'pods', '-o', 'name'])).trim().split('\n');
     const name = pod.replace('pod/', '');
-    // A peer that is killed loses the normal Events of its last two seconds.
-    await until(['events'], (out) => /Started +Pod\/web-/.test(out));
     await skein(['delete', 'deployment', 'web', '--ignore-not-found']);
     await until(['get', 'pods', '-o', 'name'], (out) => out === '');
     await zone.kill('two');

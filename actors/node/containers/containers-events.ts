@@ -1,9 +1,9 @@
-// Writes the Events of this node's pods: warnings at once, and the others together every two seconds.
+// Writes the Events of this node's pods: warnings at once, and the others with the next statuses, or after two seconds.
 
 import { randomUuid, type Result } from '../../../runtime/index.ts';
 import { recordEvent } from '../../objects/event-recording.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
-import type { ActorContext, ContainersState } from './containers-state.ts';
+import type { ActorContext, ContainersState, PendingEvent } from './containers-state.ts';
 import { flushSoon } from './containers-state.ts';
 import type { PodEventMessage } from './pod/event-messages.ts';
 
@@ -38,12 +38,21 @@ export function queueEvent(
   if (event.type === 'Warning') flushSoon(state, ctx);
 }
 
-/** Writes waiting Events, a few at a time. After a failure they are lost, since nothing depends on them. */
-export function flushEvents(state: ContainersState, ctx: ActorContext): void {
-  if (state.isWritingEvents) return;
-  const { view, write } = state.objects;
+/** Waiting Events that are taken for one transaction. */
+export interface EventBatch {
+  readonly events: readonly PendingEvent[];
+  readonly writes: readonly ObjectWrite[];
+}
+
+export const NO_EVENTS: EventBatch = { events: [], writes: [] };
+
+/** Takes the oldest waiting Events, unless others are being written. */
+export function takeEvents(state: ContainersState, limit: number, ctx: ActorContext): EventBatch {
+  if (state.isWritingEvents) return NO_EVENTS;
+  const { view } = state.objects;
+  const events = state.pendingEvents.splice(0, Math.min(limit, EVENTS_PER_WRITE));
   const writes = new Map<string, ObjectWrite>();
-  for (const { regarding, event, queuedMs } of state.pendingEvents.splice(0, EVENTS_PER_WRITE)) {
+  for (const { regarding, event, queuedMs } of events) {
     const { uid, namespace } = regarding.metadata;
     // The namespace may have gone with the pod.
     const isKept =
@@ -64,12 +73,33 @@ export function flushEvents(state: ContainersState, ctx: ActorContext): void {
     });
     if (one !== undefined) writes.set(one.object.metadata?.name ?? '', one);
   }
-  if (writes.size === 0) return scheduleEvents(state, ctx);
+  if (writes.size === 0) return NO_EVENTS;
   state.isWritingEvents = true;
+  return { events, writes: [...writes.values()] };
+}
+
+/** Writes waiting Events in a transaction of their own. After a failure they are lost, since nothing depends on them. */
+export function flushEvents(state: ContainersState, ctx: ActorContext): void {
+  if (state.isWritingEvents) return;
+  const { writes } = takeEvents(state, EVENTS_PER_WRITE, ctx);
+  if (writes.length === 0) return scheduleEvents(state, ctx);
   ctx.run(
-    () => write([...writes.values()]),
+    () => state.objects.write(writes),
     (outcome) => ({ type: 'events-written', outcome }),
   );
+}
+
+/** A transaction with statuses has ended. If it failed, its Events wait for one of their own. */
+export function handleEventsCarried(
+  state: ContainersState,
+  events: readonly PendingEvent[],
+  outcome: Result<unknown>,
+  ctx: ActorContext,
+): void {
+  if (events.length === 0) return;
+  if (!outcome.ok) state.pendingEvents.unshift(...events);
+  state.isWritingEvents = false;
+  scheduleEvents(state, ctx);
 }
 
 export function handleEventsWritten(

@@ -15,7 +15,7 @@ import type { WildcardListener } from './driver/container-driver.ts';
 import { leaveIfEnded } from './containers-departure.ts';
 import { flushSoon, isHere, retryMs, scheduleFlush } from './containers-state.ts';
 import type { ContainersState, ActorContext } from './containers-state.ts';
-import { queueEvent } from './containers-events.ts';
+import { NO_EVENTS, queueEvent, takeEvents } from './containers-events.ts';
 import { derivePodStatus } from './pod-status/pod-status-derivation.ts';
 import { withActualResources } from './resizing/given-resources.ts';
 import { withResize } from './resizing/resize-decision.ts';
@@ -44,15 +44,19 @@ export function flush(state: ContainersState, ctx: ActorContext): void {
   if (batch.uids.length === 0) return;
   state.isWriting = true;
   state.nextWriteMs = nextWriteMs(state.nextWriteMs, ctx.clock.monotonicMs());
+  // Events are stored no later than the status that they explain. A retry goes without them, as one may be the obstacle.
+  const capacity = BATCH_LIMIT - batch.writes.length;
+  const carried = state.failures === 0 ? takeEvents(state, capacity, ctx) : NO_EVENTS;
   ctx.run(
     () => {
-      if (batch.over === undefined) return write(batch.writes);
+      if (batch.over === undefined) return write([...batch.writes, ...carried.writes]);
       const { writes, also } = releaseTransaction({ ...batch.over, record });
-      return write(writes, also);
+      return write([...writes, ...carried.writes], also);
     },
     (outcome) => ({
       type: 'written',
       uids: batch.uids,
+      events: carried.events,
       outcome,
     }),
   );

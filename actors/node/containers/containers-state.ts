@@ -54,6 +54,8 @@ export type ContainersMessage =
   | { readonly type: 'first-status-due'; readonly uid: string }
   | {
       readonly type: 'written';
+      /** The Events that the transaction carried beside the statuses. */
+      readonly events: readonly PendingEvent[];
       readonly uids: readonly string[];
       readonly outcome: Result<unknown>;
     }

@@ -5,7 +5,7 @@ import type { PodStatus } from 'kubernetes-types/core/v1.d.ts';
 import type { ObjectView, ObjectWrite } from '../../objects/objects.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 
-/** The most statuses in one transaction. */
+/** The most statuses and Events in one transaction. */
 export const BATCH_LIMIT = 100;
 
 export interface StatusBatch {

@@ -57,6 +57,18 @@ describe('the reports of a node', () => {
     assert.ok(world.store.proposed.length - beforeDeletions < PODS.length);
   });
 
+  it('store the Events of a start no later than the status that they explain', async () => {
+    const reasonsOf = (name: string): readonly string[] =>
+      world.objects.view
+        .list('Event')
+        .flatMap(({ involvedObject, reason }) => (involvedObject.name === name ? reason! : []));
+    for (const name of PODS) await world.bind(name, {});
+    for (const name of PODS) {
+      assert.ok(await world.until(() => isReady(name)));
+      assert.ok(reasonsOf(name).includes('Started'), `${name}: ${reasonsOf(name).join()}`);
+    }
+  });
+
   it('show a new container as ready soon after it listens, whatever the period of its probe', async () => {
     const listensMs = world.simulation.nowMs() + 1_500;
     world.problem = () => (world.simulation.nowMs() < listensMs ? 'refused' : undefined);

@@ -220,8 +220,8 @@ describe('pods on containerd', function () {
       for (const one of ['first', 'main', 'other']) assert.ok(statusOf('web', one)!.restartCount);
       const hosts = await outputOf('web', 'other', 'cat /etc/hosts');
       assert.ok(hosts.includes(`${peer.find('web')!.status!.podIP}\t`), hosts);
-      const reasons = peer.objects.view.list('Event').map(({ reason }) => reason);
-      assert.ok(reasons.includes('SandboxChanged'), reasons.join());
+      const { view } = peer.objects;
+      await peer.when(() => view.list('Event').some(({ reason }) => reason === 'SandboxChanged'));
       assert.equal(valueOf(await harness.driver().containers()).filter(isLive).length, 2);
     });
   }

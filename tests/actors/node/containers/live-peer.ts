@@ -91,7 +91,7 @@ export function createLivePeer(): LivePeer {
     when: (holds) =>
       new Promise((resolve) => {
         if (holds()) return resolve();
-        const stop = objects.view.watch(['Pod'], () => {
+        const stop = objects.view.watch(['Pod', 'Event'], () => {
           if (!holds()) return;
           stop();
           resolve();
