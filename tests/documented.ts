@@ -29,10 +29,13 @@ const folders = readdirSync('.').filter((name) => ['docs', 'examples'].includes(
 /** The documents written for users. */
 export const userDocuments: readonly string[] = ['README.md', ...folders.flatMap(markdownOf)];
 
-/** Fenced and indented blocks, and tables of commands. Blocks of the language `console` are run by tests/acceptance/. */
+/** The commands of a block with prompts and output. Those of tutorials, whose prompts name a host, are run by tests/acceptance/. */
+const promptedLines = (block: string): string => (block.match(/(?<=^[$#] ).*/gm) ?? []).join('\n');
+
+/** Fenced and indented blocks, and tables of commands. */
 function blocksOf(text: string): readonly string[] {
   const fenced = [...text.matchAll(/^```([^\n]*)\n([\s\S]*?)^```/gm)].flatMap(
-    ([, language, block]) => (language === 'console' ? [] : block!),
+    ([, language, block]) => (language === 'console' ? promptedLines(block!) : block!),
   );
   const rest = text.replace(/^```[\s\S]*?^```/gm, '');
   const indented = [...rest.matchAll(/(?:^ {4}.*\n?)+/gm)].map(([block]) =>

@@ -1,13 +1,19 @@
 // Documentation as a test: lines are short, and every link and path in it exists.
 
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { documents, topFolders, type Document } from './all-documents.ts';
 
 /** Tables cannot be wrapped, so their rows may be longer. */
 const LINE_LIMIT = 120;
+const MANUAL_WORDS_LIMIT = 35_000;
+const PAGE_PATH = /\bdocs\/[\w./-]+\.md/g;
 const root = process.cwd();
+
+const pagesIn = (folder: string): readonly Document[] =>
+  documents.filter(({ path }) => path.startsWith(folder));
+const guides = pagesIn('docs/guides/');
 
 /** Folders that a newcomer opens first. */
 const introduced = ['runtime', 'mesh', 'consensus', 'actors', 'cli', 'tests'].concat(
@@ -91,6 +97,47 @@ describe('the documentation', () => {
       }),
     );
     assert.deepEqual(wrong, []);
+  });
+
+  it('begins each guide with a command and its output', () => {
+    const lacking = guides.filter(({ text }) => {
+      const [introduction = ''] = text.split(/^## /m);
+      return !/^```(?:console|text)\n(?:[$#] .*\n)+(?!```)/m.test(introduction);
+    });
+    assert.deepEqual(
+      lacking.map(({ path }) => path),
+      [],
+    );
+  });
+
+  it(`has at most ${MANUAL_WORDS_LIMIT} words in its tutorials and guides`, () => {
+    const pages = [...guides, ...pagesIn('docs/tutorials/')];
+    const words = pages.flatMap(({ text }) => text.trim().split(/\s+/)).length;
+    assert.ok(words <= MANUAL_WORDS_LIMIT, `${words} words: move rules to docs/reference/`);
+  });
+
+  it('links to each page from the index, or from the upgrade guide', () => {
+    const links = ['docs/README.md', 'docs/guides/upgrading.md'].flatMap((path) =>
+      [...readFileSync(path, 'utf8').matchAll(/\]\(([^)#]+)/g)].map(([, link]) =>
+        join(dirname(path), link!),
+      ),
+    );
+    const unlisted = pagesIn('docs/')
+      .map(({ path }) => path)
+      .filter((path) => path !== 'docs/README.md' && !links.includes(path));
+    assert.deepEqual(unlisted, []);
+  });
+
+  it('is named by the source only with pages that exist', () => {
+    const named = ['actors', 'cli', 'consensus', 'mesh', 'runtime'].flatMap((folder) =>
+      readdirSync(folder, { recursive: true, encoding: 'utf8' })
+        .filter((name) => /\.tsx?$/.test(name))
+        .flatMap((name) => readFileSync(join(folder, name), 'utf8').match(PAGE_PATH) ?? []),
+    );
+    assert.deepEqual(
+      named.filter((path) => !existsSync(path)),
+      [],
+    );
   });
 
   it('names only paths of the project that exist', () => {

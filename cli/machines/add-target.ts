@@ -62,6 +62,6 @@ export async function joinAddress(
   const [first] = await probeFrom(remote, candidates);
   if (first !== undefined) return formatHostPort(first);
   throw refused(
-    `It reaches no peer at ${candidates.map(formatHostPort).join(', ') || 'any address'}. Open the ports of docs/guides/cluster.md between the machines.`,
+    `It reaches no peer at ${candidates.map(formatHostPort).join(', ') || 'any address'}. Open the ports of docs/reference/requirements.md between the machines.`,
   );
 }

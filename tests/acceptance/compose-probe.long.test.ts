@@ -13,7 +13,7 @@ import { selectedProjects, SET_FOLDERS } from './compose-probe/projects.ts';
 import { ENGINES, startProbeRunner, type ProjectRun } from './compose-probe/runs.ts';
 import { useSite } from './site-fixture.ts';
 
-const GUIDE = 'docs/guides/compose-differences.md';
+const GUIDE = 'docs/reference/compose-differences.md';
 /** Most of a deployment is waiting. */
 const CONCURRENCY = Number(process.env['SKEIN_PROBE_CONCURRENCY'] ?? 3);
 

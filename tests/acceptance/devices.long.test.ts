@@ -1,4 +1,4 @@
-// docs/guides/devices.md on Debian 13, with the sample device plugin of Kubernetes, which needs no hardware.
+// docs/reference/devices.md on Debian 13, with the sample device plugin of Kubernetes, which needs no hardware.
 
 import assert from 'node:assert/strict';
 import { copyFileSync } from 'node:fs';

@@ -15,7 +15,7 @@ export const LOSS_LIMIT_MS = 15_000;
 const FIRST_ORDERS = 30;
 const UNREPLICATED_CLAIM = 'data-db-0-unreplicated-0';
 
-/** A second PostgreSQL on unreplicated data, as in docs/guides/zones-volumes.md. */
+/** A second PostgreSQL on unreplicated data, as in docs/guides/zones-failover.md. */
 export const rescuePod = (claim: string): string =>
   JSON.stringify({
     apiVersion: 'v1',

@@ -23,7 +23,6 @@ import { parseForward } from '../../cli/workloads/commands/port-forward.ts';
 import { parseLocation } from '../../cli/workloads/commands/cp.ts';
 import { splitLine } from '../../cli/shell/completion/shell-line.ts';
 import { agoText, parseWaitMs } from '../../cli/shell/durations.ts';
-import { LEFT_OUT } from '../../cli/shell/kubectl-line.ts';
 import { deployment, pod } from '../actors/api/api-fixture.ts';
 import { runAs, startApiServer, type ApiServer, type Ran } from './api-server.ts';
 import { podProcesses } from './pod-processes.ts';
@@ -422,13 +421,6 @@ red \u001b[31m\nnext
         return command === undefined ? [] : [{ command, rest: words.slice(length) }];
       });
       assert.doesNotThrow(() => parseArguments(found[0]!.command, found[0]!.rest), words.join(' '));
-    }
-  });
-
-  it('the page about the program has each verb that stays with kubectl', () => {
-    const page = readFileSync('docs/guides/cli.md', 'utf8');
-    for (const name of LEFT_OUT) {
-      assert.ok(page.includes(`| \`${name}\` |`), name);
     }
   });
 });

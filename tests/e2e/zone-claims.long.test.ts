@@ -229,7 +229,7 @@ describe("a Deployment's claim, which a home zone of release 0.4.0 deletes with 
       () => attempt('c', 'get pvc files -n shop'),
       ({ out }) => out.includes('Terminating'),
     );
-    const guide = readFileSync('docs/guides/upgrading.md', 'utf8');
+    const guide = readFileSync('docs/releases/0.5.0.md', 'utf8');
     const [, patch] = /^ *skein patch pv VOLUME --type merge -p '(.*)'$/m.exec(guide)!;
     const volume = await claimField('c', '.spec.volumeName');
     await skein('c', `patch pv ${volume} --type merge -p ${patch}`);

@@ -113,7 +113,7 @@ export const SPREAD_TABLE: readonly SpreadRow[] = [
     handling: 'home',
     kinds: ['Job', 'CronJob'],
     effect:
-      'The same, unless the Placement has [`jobs: anywhere`](../guides/zones-jobs.md): then a Job runs in the cheapest zone, and a CronJob follows the home zone.',
+      'The same, unless the Placement has [`jobs: anywhere`](zones-jobs.md): then a Job runs in the cheapest zone, and a CronJob follows the home zone.',
     consequence: 'it does not fail over',
   },
   {

@@ -36,7 +36,7 @@ export const logResource = (deps: LogResourceDependencies): ExtraResource => ({
   kind: 'LogLine',
   description:
     'Searches the pod logs of all nodes, and responds with one JSON document per line. ' +
-    '[Logs](../guides/logs.md) lists the query parameters.',
+    '[Log storage](logs.md#api-and-files) lists the query parameters.',
   verbs: ['list'],
   // The response is not a list of objects, which clients that list every resource expect.
   isUnlisted: true,

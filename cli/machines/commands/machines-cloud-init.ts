@@ -66,7 +66,9 @@ export const cloudInitCommand: Command = {
         `New machines join at private addresses (${privateAddresses.join(', ')}), so the autoscaler must attach them to that network. At Hetzner, set HCLOUD_NETWORK.\n`,
       );
     terminal.err(
-      `This is a secret. It admits machines until ${expiresAt}, or until \`skein token revoke ${tokenId}\`.\n`,
+      'This is a secret: whoever has it can join a machine, and so read all Secrets and administer the zone.\n' +
+        `It admits machines until ${expiresAt}, or until \`skein token revoke ${tokenId}\`.\n` +
+        'For a shorter life, print it again with a shorter --ttl, replace it in the template, and revoke this token.\n',
     );
   },
 };

@@ -9,7 +9,7 @@ import { lostClaimRemedy } from '../../../actors/index.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
 
 const REJOIN_HINT =
-  'If the machine still has its disk, keep the claims instead: see "Joining again as a new peer" in docs/guides/operations.md.\n';
+  'If the machine still has its disk, keep the claims instead: see "Joining again as a new peer" in docs/guides/recovery.md.\n';
 
 /**
  * Describes the claims whose data was on the removed node. Also empty if the user may not read forecasts, or the client

@@ -1,4 +1,4 @@
-// Where Skein deliberately behaves otherwise than Docker. docs/guides/compose-differences.md gives the reasons.
+// Where Skein deliberately behaves otherwise than Docker. docs/reference/compose-differences.md gives the reasons.
 
 export interface Difference {
   /** Skein's answers, by what is observed. */

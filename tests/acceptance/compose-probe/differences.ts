@@ -1,4 +1,4 @@
-// What the probe sees otherwise under Skein than under Docker. docs/guides/compose-differences.md gives the reasons.
+// What the probe sees otherwise under Skein than under Docker. docs/reference/compose-differences.md gives the reasons.
 
 import { posix } from 'node:path';
 import type { ComposeService } from '../../../cli/compose/project.ts';

@@ -10,7 +10,7 @@ import {
 
 describe('a deliberate difference from Docker', () => {
   const { scenarios } = JSON.parse(readFileSync(ANSWERS_FILE, 'utf8')) as DockerAnswers;
-  const guide = readFileSync('docs/guides/compose-differences.md', 'utf8');
+  const guide = readFileSync('docs/reference/compose-differences.md', 'utf8');
 
   it("differs from Docker's recorded answer, and is in the guide", () => {
     for (const [name, differences] of Object.entries(DIFFERENCES)) {

@@ -1,4 +1,4 @@
-// Federation with the commands of docs/guides/zones.md and no other flag. Runs one scenario in a sandbox, and fails by its exit code.
+// Federation with the commands of docs/tutorials/zones.md and no other flag. Runs one scenario in a sandbox, and fails by its exit code.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -11,5 +11,5 @@ export const imageSharingCheck: Check = ({ peers }) =>
       peers: [name],
       sentence: `${name} gets no images from other peers, from the zone's mirrors or from skein images load: ${machine!.imageSharing}`,
       remedy:
-        "give its container engine access to the images' registries, or see docs/guides/images.md",
+        "give its container engine access to the images' registries, or see docs/reference/images.md",
     }));

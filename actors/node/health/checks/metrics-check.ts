@@ -9,6 +9,6 @@ export const metricsCheck: Check = ({ peers }) =>
       severity: 'note' as const,
       peers: [name],
       sentence: `on ${name}, ${sentence}`,
-      remedy: 'see docs/guides/metrics.md for what is collected, and how much',
+      remedy: 'see docs/reference/metrics.md for what is collected, and how much',
     })),
   );

@@ -10,8 +10,8 @@ describe('the names of rules', () => {
       .filter((name) => /(health|resources|federation)\/.*\.ts$/.test(name))
       .map((name) => readFileSync(`actors/${name}`, 'utf8'))
       .join('');
-    const [, table = ''] = readFileSync('docs/guides/troubleshooting.md', 'utf8').split(
-      /^## (?:Rules|Permissions)$/m,
+    const [, table = ''] = readFileSync('docs/reference/findings.md', 'utf8').split(
+      /^## (?:Rules|Checks of .*)$/m,
     );
     const named = [
       ...source.matchAll(/\b(?:rule|check)(?::| =) '([a-z -]+)'/g),
