@@ -1,6 +1,7 @@
 // What the workers of the proxy are doing now in some sections: running, waiting and failed requests. Pure.
 
 import { HOLDS_TABLE, STREAMS_TABLE } from './holds/hold-lines.ts';
+import { serverErrorsOf } from './proxy-traffic.ts';
 
 export interface ServerActivity {
   readonly section: string;
@@ -35,7 +36,7 @@ export interface PauseActivity {
 export interface WorkerActivity {
   readonly pid: number;
   readonly servers: readonly ServerActivity[];
-  /** By section: the requests that got a status of 500 or more, or whose client left before the response. */
+  /** By section: the requests that got a status of 500 or more, or no response. */
   readonly failures: ReadonlyMap<string, number>;
   readonly pauses: ReadonlyMap<string, PauseActivity>;
 }
@@ -68,7 +69,7 @@ export function parseActivity(pid: number, text: string): WorkerActivity {
     const sum = (...names: readonly string[]): number =>
       names.reduce((total, name) => total + Number(cell(name)), 0);
     if (slot === 'BACKEND') {
-      failures.set(section, sum('hrsp_5xx'));
+      failures.set(section, cell('hrsp_5xx') === '' ? 0 : serverErrorsOf(sum));
       continue;
     }
     const ownStreams = streams.get(`${section}/${slot}`) ?? 0;

@@ -74,16 +74,39 @@ export type TrafficTotals = ReadonlyMap<string, Counts>;
 /** A proxy that an earlier release has started names no slot. */
 const TABLE_ENTRY = / key=([^\s/]+)\/(\d+)(?:\/(\S*))? .*http_req_cnt=(\d+)/g;
 
+/** Reads a column of one line of `show stat`. An empty cell is 0. */
+export type StatRow = (column: string) => number;
+
+/**
+ * The requests of an HTTP section that have ended with a status of 500 or more, or without any. If a pod closes its
+ * connection without a response, HAProxy sends 502 only for the first request of an HTTP/1 connection. It refuses any
+ * other request, such as each one over HTTP/2, and neither logs nor counts that.
+ */
+export function serverErrorsOf(section: StatRow): number {
+  const answered = [...CLASSES, 'other'].reduce((sum, one) => sum + section(`hrsp_${one}`), 0);
+  return section('hrsp_5xx') + Math.max(0, section('stot') - section('scur') - answered);
+}
+
 /** Parses the output of `TRAFFIC_COMMAND`. Undefined if the output is incomplete. */
 export function parseTraffic(text: string): TrafficReading | undefined {
   const pid = /^Pid: (\d+)$/m.exec(text)?.[1];
-  const first = /^# (pxname,.*)$/m.exec(text)?.[1]?.split(',').indexOf('hrsp_1xx');
-  if (pid === undefined || first === undefined || !text.endsWith('\n\n')) return undefined;
+  const columns = /^# (pxname,.*)$/m.exec(text)?.[1]?.split(',');
+  if (pid === undefined || columns === undefined || !text.endsWith('\n\n')) return undefined;
   if (!text.includes(`# table: ${TABLE},`)) return undefined;
+  const first = columns.indexOf('hrsp_1xx');
   const sections = new Map<string, number[]>();
   for (const [line, name] of text.matchAll(/^([^,\n]+),BACKEND,.*/gm)) {
-    const counts = line.split(',', first + CLASSES.length).slice(first);
-    sections.set(name!, Object.assign(noCounts(), counts.map(Number)));
+    const cells = line.split(',', columns.indexOf('hrsp_other') + 1);
+    const counts = Object.assign(
+      noCounts(),
+      cells.slice(first, first + CLASSES.length).map(Number),
+    );
+    const isHttp = cells[first] !== '';
+    if (isHttp)
+      counts[CLASSES.indexOf('5xx')] = serverErrorsOf((column) =>
+        Number(cells[columns.indexOf(column)] ?? 0),
+      );
+    sections.set(name!, counts);
   }
   const slots = new Map<string, number[]>();
   for (const [, name, bucket, slot, count] of text.matchAll(TABLE_ENTRY)) {
@@ -126,10 +149,17 @@ export function retainTotals(
 export const increaseOf = (counts: Counts, earlier: Counts = []): Counts =>
   counts.map((count, i) => (count < (earlier[i] ?? 0) ? count : count - (earlier[i] ?? 0)));
 
+/** `serverErrorsOf` combines counters that HAProxy does not read at one instant, so it can fall by one without a wrap. */
+function sectionIncreaseOf(counts: Counts, earlier: Counts = []): Counts {
+  return increaseOf(counts, earlier).map((increase, i) =>
+    i < CLASSES.length ? Math.max(0, counts[i]! - (earlier[i] ?? 0)) : increase,
+  );
+}
+
 /** Whether a section has had a response with 4xx or 5xx between two readings. A client that leaves counts as 4xx. */
 export const hasFailures = (before: TrafficReading, now: TrafficReading): boolean =>
   [...now.sections].some(([name, counts]) =>
-    increaseOf(counts, before.pid === now.pid ? before.sections.get(name) : [])
+    sectionIncreaseOf(counts, before.pid === now.pid ? before.sections.get(name) : [])
       .slice(CLASSES.indexOf('4xx'), CLASSES.length)
       .some((increase) => increase > 0),
   );
@@ -149,7 +179,7 @@ export function addTraffic(
     const earlier = before.pid === now.pid ? before.sections.get(name) : undefined;
     next.set(
       service,
-      increaseOf(counts, earlier).map((increase, i) => total[i]! + increase),
+      sectionIncreaseOf(counts, earlier).map((increase, i) => total[i]! + increase),
     );
   }
   return next;

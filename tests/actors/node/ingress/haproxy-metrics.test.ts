@@ -1,7 +1,9 @@
 // The request metrics of a real HAProxy: status classes and latencies per Service, across reloads and restarts.
 
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { connect as connectHttp2 } from 'node:http2';
 import { missingPackages } from '../../../debian-packages.ts';
 import { skipBecause } from '../../../skip-because.ts';
 import { eventually } from '../../../until.ts';
@@ -74,6 +76,22 @@ describe('the request metrics of HAProxy', function () {
     await counted('down', { '5xx': 1, count: 0 });
   });
 
+  it('count the requests over HTTP/2 that a pod does not answer', async () => {
+    const session = connectHttp2(`https://127.0.0.1:${scene.httpsPort}`, {
+      rejectUnauthorized: false,
+    });
+    for (const method of ['GET', 'POST', 'GET']) {
+      const request = session.request({
+        ':method': method,
+        ':authority': 'x.org',
+        ':path': '/down',
+      });
+      await once(request.end().resume(), 'close').catch(() => undefined);
+    }
+    session.close();
+    await counted('down', { '4xx': 0, '5xx': 4 });
+  });
+
   it('keep counting across a reload, and forget a Service that has no route', async () => {
     await scene.ask('http://x.org/');
     const added = ingress('added', leading({ 'z.org/': 'a' }), nginx({ 'limit-rps': '999' }));
@@ -112,8 +130,21 @@ describe('the request metrics of HAProxy', function () {
       'GET /500 500 after N s: answered by pod c-0',
       'GET /hangs 499 after N s: the visitor gave up on pod c-0',
     ]);
+    await counted('c', { '2xx': 1, '4xx': 2, '5xx': 1 });
     const { servers, abandoned } = scene.proxy().serverTraffic!();
     const { responses, errors, unanswered } = servers.get('default/c 127.0.0.1')!;
     assert.deepEqual([responses, errors, unanswered, abandoned.get('default/c')], [3, 1, 1, 1]);
+  });
+
+  it('count a visitor who closes their HTTP/2 connection as no failure of the pod', async () => {
+    const session = connectHttp2(`https://127.0.0.1:${scene.httpsPort}`, {
+      rejectUnauthorized: false,
+    });
+    const signal = AbortSignal.timeout(SLOW_MS);
+    await assert.rejects(
+      once(session.request({ ':authority': 'c.org', ':path': '/hangs' }, { signal }), 'response'),
+    );
+    session.destroy();
+    await counted('c', { '4xx': 3, '5xx': 1 });
   });
 });
