@@ -17,6 +17,7 @@ export function responseText(response: ProxyResponse): string {
   const { status, durationMs = 0, location, certificate } = response;
   const parts = [
     `status ${status}${durationMs >= 1_000 ? ` after ${(durationMs / 1_000).toFixed(1)} s` : ''}`,
+    status === 401 && 'so nothing behind the login was tested',
     location && `to ${shortened(location)}`,
     certificate && `certificate: ${certificate.problem}`,
   ];

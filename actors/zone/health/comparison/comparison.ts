@@ -185,7 +185,8 @@ export async function compare(
       ...logs.flatMap(lastLinesOf).map(({ text }) => text),
       ...symptoms.flatMap(({ why, isUnexplained }) => (isUnexplained === true ? [] : (why ?? []))),
     ],
-    mayList,
+    mayList: (resource, within) =>
+      (root.dependsOn?.includes(resource.plural) ?? true) && mayList(resource, within),
     hidesValues,
     seen,
   });

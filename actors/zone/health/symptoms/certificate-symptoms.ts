@@ -8,7 +8,14 @@ import type { Subject } from '../../../objects/health/finding.ts';
 import { listGateway, type Gateway } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import { mayRefer } from '../../../objects/ingress/gateway/reference-grants.ts';
 import { describeRemedy, editRemedy } from './remedies.ts';
-import { shortened, subjectOf, subjectText, type Observations, type Problem } from './symptom.ts';
+import {
+  CERTIFICATE_SOURCES,
+  shortened,
+  subjectOf,
+  subjectText,
+  type Observations,
+  type Problem,
+} from './symptom.ts';
 
 const DAY_MS = 86_400_000;
 /** ACME replaces a certificate within this time after a host was added. */
@@ -125,6 +132,7 @@ function nameProblems(
     .slice(0, 1)
     .map(({ user, host }) => ({
       rule: 'certificate-mismatch',
+      dependsOn: CERTIFICATE_SOURCES,
       impact: 'outage',
       severity: 'critical',
       title: `Browsers refuse the certificate of ${host}`,
@@ -152,6 +160,7 @@ export function certificateProblems(
   const named = [...new Set(uses.flatMap(({ hosts }) => hosts))].join(', ');
   const problem = {
     rule: 'certificate-ends',
+    dependsOn: CERTIFICATE_SOURCES,
     impact: nowMs < endsMs ? 'risk' : 'outage',
     title: `The certificate for ${named === '' ? `${namespace}/${name}` : named} is valid only until ${timestamp(endsMs)}`,
     why: `it is in Secret ${namespace}/${name}, and browsers reject it after that`,

@@ -23,9 +23,17 @@ import {
 import type { HttpBackend } from '../../../objects/ingress/route-settings.ts';
 import { serviceBackend } from '../../../objects/ingress/service-backends.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { acmeRemedies, createRemedy, editRemedy, patchRemedy, runRemedy } from './remedies.ts';
+import {
+  acmeRemedies,
+  createRemedy,
+  describeRemedy,
+  editRemedy,
+  patchRemedy,
+  runRemedy,
+} from './remedies.ts';
 import { closestTo } from '../../../values/spelling.ts';
 import {
+  CERTIFICATE_SOURCES,
   APPLY_MS,
   createdMs,
   eventsAbout,
@@ -212,15 +220,23 @@ function certificateProblem(ingress: Ingress, why: string, view: ObjectView): Pr
     'Correct its secretName, or create that Secret with `skein create secret tls`',
     subject,
   );
+  const turnOn = acmeRemedies(view);
+  const hasFailedOrder = turnOn.length === 0 && lines.length > 0;
+  const check = describeRemedy(
+    'Check that its hosts resolve to the machines and that port 80 is open, and read why the order failed',
+    subject,
+  );
+  const acme = hasFailedOrder ? [check] : turnOn;
   // `skein deploy` generates the name of the Secret, so that is not where the mistake is.
   const isGenerated = ingress.metadata.labels?.[COMPOSE_PROJECT_LABEL] !== undefined;
   return {
     rule: CERTIFICATE_MISSING,
+    dependsOn: CERTIFICATE_SOURCES,
     impact: 'degraded',
     title: `${subjectText(subject)} has no valid certificate`,
     why,
     evidence: lines.length === 0 ? [] : [{ label: 'Events', lines: lines.slice(0, 2) }],
-    remedies: isGenerated ? [...acmeRemedies(view), edit] : [edit, ...acmeRemedies(view)],
+    remedies: isGenerated || hasFailedOrder ? [...acme, edit] : [edit, ...acme],
     normalUntilMs: createdMs(ingress) + ISSUANCE_MS,
     afterMs: 10 * MINUTE_MS,
   };

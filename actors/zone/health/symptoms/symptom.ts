@@ -16,6 +16,14 @@ export const NEVER = Infinity;
 /** Objects that are applied together appear within this time of each other. */
 export const APPLY_MS = 5_000;
 
+/** What a certificate depends on. A change of the workload behind it is no cause. */
+export const CERTIFICATE_SOURCES: readonly string[] = [
+  'ingresses',
+  'ingressclasses',
+  'gateways',
+  'secrets',
+];
+
 export interface ContainerLog {
   readonly node: string;
   /** The pod's uid. */
@@ -43,6 +51,8 @@ export interface Symptom extends Finding {
   readonly workedBefore?: boolean;
   /** `why` describes the fault, and does not explain it. */
   readonly isUnexplained?: boolean;
+  /** The only resources, by their plural names, whose changes can cause the fault. Default: any. */
+  readonly dependsOn?: readonly string[];
   /** The workloads whose requests these are. They share the verdict. */
   readonly workloads?: readonly Subject[];
   readonly log?: LogSource | undefined;

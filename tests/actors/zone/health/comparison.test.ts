@@ -520,4 +520,30 @@ describe('the comparison of before and after', () => {
       assert.deepEqual(await diagnose({ ...story, changes: [[-5, MEMORY]] }), []);
     });
   }
+
+  it('blames no change of a workload for the certificate in front of it', async () => {
+    const backend = { service: { name: 'web', port: { number: 80 } } };
+    await cluster.create('IngressClass', {
+      metadata: { name: 'skein' },
+      spec: { controller: 'skein.dev/ingress' },
+    });
+    await cluster.create('Ingress', {
+      metadata: { name: 'web', namespace: 'default' },
+      spec: {
+        tls: [{ hosts: ['shop.test'], secretName: 'absent' }],
+        rules: [
+          { host: 'shop.test', http: { paths: [{ path: '/', pathType: 'Prefix', backend }] } },
+        ],
+      },
+    });
+    await cluster.run(10 * 60_000);
+    const findings = await diagnose({
+      changes: [[AGE - 20, changed('web', 'main.image', 'web:1', 'web:2')]],
+    });
+    const { observations = [], remedies } = findings.find(
+      ({ rule }) => rule === 'certificate-missing',
+    )!;
+    assert.deepEqual(observations, []);
+    assert.match(remedies[0]!.text, /secretName/);
+  });
 });
