@@ -82,7 +82,7 @@ function verdictText(
   { isMet, claims, workloads, prerequisites, gaps, otherZones = [] }: Survival,
 ): string {
   if (!isMet)
-    return `${namespace} does not survive the loss of every ${survive}:\n${gapsText([...prerequisites, ...gaps])}`;
+    return `${namespace} does not survive the loss of a ${survive}:\n${gapsText([...prerequisites, ...gaps])}`;
   if (survive === 'machine' && otherZones.length > 0)
     return `${namespace} survives the loss of any one machine of this zone. Its pods and data in ${otherZones.join(', ')} were not checked: add --zone NAME.\n`;
   if (claims.length + workloads.length === 0)

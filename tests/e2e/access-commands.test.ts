@@ -51,6 +51,17 @@ describe('the commands for access', () => {
     home?.remove();
   });
 
+  it('warns that an editor controls the machines, until Pod Security forbids that', async () => {
+    const kubeconfig = join(peers.directoryOf('ada'), 'kubeconfig');
+    const invite = (): Promise<Ran> =>
+      withFile(kubeconfig, 'user invite eve --role edit -n team', '');
+    await admin('create namespace team');
+    const [, remedy] = /privileged pod.*: skein (.*)/.exec((await invite()).err)!;
+    await admin(remedy!);
+    assert.doesNotMatch((await invite()).err, /privileged/);
+    await admin('user remove eve');
+  });
+
   it('invites a user, who signs in and out, and is then removed', async () => {
     outOf(await as('anna', `login ${await admin('user invite anna --role view')}`));
     assert.match(await admin('user list'), /^anna +view +\(all\) +active +1 /m);

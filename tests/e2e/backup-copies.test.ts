@@ -1,7 +1,7 @@
 // Scheduled backups of a namespace on containerd come back as an isolated copy, are verified, and replace a claim.
 
 import assert from 'node:assert/strict';
-import { mkdirSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { machinesOrSkip } from '../containerd/machine.ts';
 import { eventually } from '../until.ts';
@@ -152,6 +152,12 @@ describe('the scheduled backups of a namespace', function () {
       (await succeed('get', 'namespaces')) + (await succeed('volumes', 'trash')),
       /verify/,
     );
+    renameSync(folder, `${folder}-elsewhere`);
+    const unmounted = await skein('backup', 'verify', passphrase);
+    renameSync(`${folder}-elsewhere`, folder);
+    assert.equal(unmounted.code, 1);
+    assert.match(unmounted.err, /this computer does not have/);
+    assert.doesNotMatch((await skein('doctor')).out, /verification/);
     truncateSync(claimFile(1), statSync(claimFile(1)).size - 1);
     const { code, err } = await skein('backup', 'verify', passphrase);
     assert.equal(code, 1);

@@ -1,5 +1,6 @@
 // `skein backup verify`: proves that a backup brings a namespace back, with an isolated copy.
 
+import { existsSync } from 'node:fs';
 import { isBackedUp, type BackupScheduleObject } from '../../../actors/index.ts';
 import type { Client } from '../../client/client.ts';
 import type { OperationContext } from '../../client/session.ts';
@@ -8,7 +9,7 @@ import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { EXIT, refused, unlessUnavailable, wrongUsage } from '../../shell/failure.ts';
 import { verifiableUntilMs } from '../backup-choice.ts';
-import { openFolder } from '../backup-folder.ts';
+import { isBucket, openFolder } from '../backup-folder.ts';
 import { COPY_OF } from '../isolated-copy.ts';
 import { findBackup, unlockBackup, type Backup } from '../opened-backup.ts';
 import { neededPassphrase, passphraseFlag } from '../passphrase-flags.ts';
@@ -77,6 +78,10 @@ async function verify({ args, terminal, session }: Invocation): Promise<number> 
   const location = given ?? schedule?.spec.to;
   if (location === undefined)
     throw refused('No backups are scheduled: name a backup, a directory or a bucket.');
+  if (location === schedule?.spec.to && !isBucket(location) && !existsSync(location))
+    throw refused(
+      `The schedule writes to the directory ${location} of the machines, which this computer does not have. Mount it here, or run the command on a machine.`,
+    );
   const untilMs = verifiableUntilMs(atMs, schedule?.status.runningSince);
   const { cluster } = (await client.api.peerStatuses.get('self')).status;
   const open = async (): Promise<Backup> =>

@@ -14,7 +14,7 @@ const HEADER = ['SEVERITY', 'SINCE', 'RULE', 'WHAT', 'NOTIFIED'];
 
 function notifiedText({ status }: AlertObject, nowMs: number): string {
   const { told, partOf, silencedBy } = status;
-  if (silencedBy !== undefined) return `nobody (${silencedBy})`;
+  if (silencedBy !== undefined) return `nobody (silenced by ${silencedBy})`;
   if (partOf !== undefined) return `with ${partOf}`;
   if (told.length === 0) return 'nobody yet';
   return told.map(({ receiver, at }) => `${receiver} ${agoText(at, nowMs)} ago`).join(', ');
