@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
 import { parseArguments } from '../cli/shell/arguments.ts';
+import { fromDockerLine } from '../cli/compose/project-flags.ts';
 import type { Command } from '../cli/shell/command.ts';
 import { commands } from '../cli/command-table.ts';
 
@@ -70,7 +71,8 @@ export function commandLines(path: string): readonly CommandLine[] {
 }
 
 /** The `skein` command that a line invokes. Throws a usage error as the program would. */
-export function commandOf({ words: [, ...line] }: CommandLine): Command {
+export function commandOf({ words: [, ...typed] }: CommandLine): Command {
+  const line = fromDockerLine(typed, commands);
   const named = [2, 1].flatMap((length) => {
     const name = line.slice(0, length).join(' ');
     return commands.filter((one) => one.name === name);
