@@ -68,12 +68,7 @@ import {
   resourcesFromStatus,
 } from './resizing/given-resources.ts';
 import { BATCH_LIMIT } from './status-batch.ts';
-import {
-  flushEvents,
-  handleEventsCarried,
-  handleEventsWritten,
-  queueEvent,
-} from './containers-events.ts';
+import { flushEvents, handleEventsWritten, queueEvent } from './containers-events.ts';
 import { createPodDeletions } from './pod-deletions.ts';
 
 const POD_PREFIX = 'pod-';
@@ -194,8 +189,7 @@ function handle(state: ContainersState, message: ContainersMessage, ctx: ActorCo
       state.dirty.add(message.uid);
       return scheduleFlush(state, ctx);
     case 'written':
-      handleEventsCarried(state, message.events, message.outcome, ctx);
-      return handleWritten(state, message.uids, message.outcome, ctx);
+      return handleWritten(state, message, ctx);
     case 'events-written':
       return handleEventsWritten(state, message.outcome, ctx);
     case 'drained':

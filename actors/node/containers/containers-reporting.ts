@@ -14,8 +14,8 @@ import { NODE_NOT_READY } from '../../kinds/pod/pod-status.ts';
 import type { WildcardListener } from './driver/container-driver.ts';
 import { leaveIfEnded } from './containers-departure.ts';
 import { flushSoon, isHere, retryMs, scheduleFlush } from './containers-state.ts';
-import type { ContainersState, ActorContext } from './containers-state.ts';
-import { NO_EVENTS, queueEvent, takeEvents } from './containers-events.ts';
+import type { ActorContext, ContainersState, StatusesWritten } from './containers-state.ts';
+import { handleEventsCarried, NO_EVENTS, queueEvent, takeEvents } from './containers-events.ts';
 import { derivePodStatus } from './pod-status/pod-status-derivation.ts';
 import { withActualResources } from './resizing/given-resources.ts';
 import { withResize } from './resizing/resize-decision.ts';
@@ -118,10 +118,10 @@ function statusOf(
 
 export function handleWritten(
   state: ContainersState,
-  uids: readonly string[],
-  outcome: Result<unknown>,
+  { uids, events, outcome }: StatusesWritten,
   ctx: ActorContext,
 ): void {
+  handleEventsCarried(state, events, outcome, ctx);
   state.isWriting = false;
   if (outcome.ok) {
     state.failures = 0;

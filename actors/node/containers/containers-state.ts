@@ -31,6 +31,14 @@ import type { StaticPodSource } from './static/static-pod-source.ts';
 import type { StaticFile, UnreadFile } from './static/static-pod.ts';
 import type { DeletePod } from './pod-deletions.ts';
 
+export interface StatusesWritten {
+  readonly type: 'written';
+  /** The Events that the transaction carried beside the statuses. */
+  readonly events: readonly PendingEvent[];
+  readonly uids: readonly string[];
+  readonly outcome: Result<unknown>;
+}
+
 export type ContainersMessage =
   | PodReport
   /** The node is under resource pressure, or the pod exceeds its limits. */
@@ -52,13 +60,7 @@ export type ContainersMessage =
   | { readonly type: 'flush-events' }
   /** A new pod still has no sandbox. */
   | { readonly type: 'first-status-due'; readonly uid: string }
-  | {
-      readonly type: 'written';
-      /** The Events that the transaction carried beside the statuses. */
-      readonly events: readonly PendingEvent[];
-      readonly uids: readonly string[];
-      readonly outcome: Result<unknown>;
-    }
+  | StatusesWritten
   | { readonly type: 'events-written'; readonly outcome: Result<unknown> }
   | { readonly type: 'drained'; readonly uid: string; readonly outcome: Result<boolean> }
   | { readonly type: 'leave'; readonly uid: string }

@@ -1,15 +1,18 @@
-// Symptoms of certificates of Ingresses and Gateways that expire soon, so that they are renewed before visitors see
-// warnings.
+// Symptoms of certificates of Ingresses and Gateways: missing, for another host, or about to expire.
 
 import { X509Certificate } from 'node:crypto';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
+import { COMPOSE_PROJECT_LABEL } from '../../../kinds/pod/compose-pod.ts';
 import type { Subject } from '../../../objects/health/finding.ts';
 import { listGateway, type Gateway } from '../../../objects/ingress/gateway/gateway-kinds.ts';
 import { mayRefer } from '../../../objects/ingress/gateway/reference-grants.ts';
-import { describeRemedy, editRemedy } from './remedies.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { acmeRemedies, describeRemedy, editRemedy } from './remedies.ts';
 import {
-  CERTIFICATE_SOURCES,
+  createdMs,
+  eventsAbout,
+  MINUTE_MS,
   shortened,
   subjectOf,
   subjectText,
@@ -17,7 +20,19 @@ import {
   type Problem,
 } from './symptom.ts';
 
+export const CERTIFICATE_MISSING = 'certificate-missing';
+
+/** What a certificate depends on. A change of the workload behind it is no cause. */
+const CERTIFICATE_SOURCES: readonly string[] = [
+  'ingresses',
+  'ingressclasses',
+  'gateways',
+  'secrets',
+];
+
 const DAY_MS = 86_400_000;
+/** An ACME order usually takes seconds. */
+const ISSUANCE_MS = MINUTE_MS;
 /** ACME replaces a certificate within this time after a host was added. */
 const MISMATCH_AFTER_MS = 120_000;
 /**
@@ -178,4 +193,42 @@ export function certificateProblems(
     return { ...problem, severity, sinceMs, normalUntilMs: sinceMs };
   });
   return [...nameProblems(secret, uses, validity), ...endings];
+}
+
+export function missingCertificateProblem(
+  ingress: Stored<'Ingress'>,
+  why: string,
+  view: ObjectView,
+): Problem {
+  const subject = subjectOf('Ingress', ingress);
+  const lines = eventsAbout(view, ingress)
+    .filter(
+      ({ type, reason = '', message }) =>
+        type === 'Warning' && reason.startsWith('Certificate') && message !== why,
+    )
+    .map(({ message = '' }) => shortened(message));
+  const edit = editRemedy(
+    'Correct its secretName, or create that Secret with `skein create secret tls`',
+    subject,
+  );
+  const turnOn = acmeRemedies(view);
+  const hasFailedOrder = turnOn.length === 0 && lines.length > 0;
+  const check = describeRemedy(
+    'Check that its hosts resolve to the machines and that port 80 is open, and read why the order failed',
+    subject,
+  );
+  const acme = hasFailedOrder ? [check] : turnOn;
+  // `skein deploy` generates the name of the Secret, so that is not where the mistake is.
+  const isGenerated = ingress.metadata.labels?.[COMPOSE_PROJECT_LABEL] !== undefined;
+  return {
+    rule: CERTIFICATE_MISSING,
+    dependsOn: CERTIFICATE_SOURCES,
+    impact: 'degraded',
+    title: `${subjectText(subject)} has no valid certificate`,
+    why,
+    evidence: lines.length === 0 ? [] : [{ label: 'Events', lines: lines.slice(0, 2) }],
+    remedies: isGenerated || hasFailedOrder ? [...acme, edit] : [edit, ...acme],
+    normalUntilMs: createdMs(ingress) + ISSUANCE_MS,
+    afterMs: 10 * MINUTE_MS,
+  };
 }

@@ -1,6 +1,5 @@
 // Symptoms of Ingresses, Gateways and routes: missing backends, conflicts, network policies, and backends that are down.
 
-import { COMPOSE_PROJECT_LABEL } from '../../../kinds/pod/compose-pod.ts';
 import type { IngressServiceBackend } from 'kubernetes-types/networking/v1.d.ts';
 import type { KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import type { Remedy, Subject } from '../../../objects/health/finding.ts';
@@ -23,20 +22,12 @@ import {
 import type { HttpBackend } from '../../../objects/ingress/route-settings.ts';
 import { serviceBackend } from '../../../objects/ingress/service-backends.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import {
-  acmeRemedies,
-  createRemedy,
-  describeRemedy,
-  editRemedy,
-  patchRemedy,
-  runRemedy,
-} from './remedies.ts';
+import { createRemedy, editRemedy, patchRemedy, runRemedy } from './remedies.ts';
+import { missingCertificateProblem } from './certificate-symptoms.ts';
 import { closestTo } from '../../../values/spelling.ts';
 import {
-  CERTIFICATE_SOURCES,
   APPLY_MS,
   createdMs,
-  eventsAbout,
   MINUTE_MS,
   NEVER,
   shortened,
@@ -47,10 +38,7 @@ import type { Observations, Problem } from './symptom.ts';
 
 export const ROUTE_DOWN = 'route-down';
 export const BACKEND_MISSING = 'backend-missing';
-export const CERTIFICATE_MISSING = 'certificate-missing';
 
-/** An ACME order usually takes seconds. */
-const ISSUANCE_MS = MINUTE_MS;
 /** Problems of the route table that leave the Ingress working, or that have a symptom of their own. */
 const HARMLESS_REASONS = new Set([
   'WithoutEffect',
@@ -208,40 +196,6 @@ function policyProblem(
   ];
 }
 
-function certificateProblem(ingress: Ingress, why: string, view: ObjectView): Problem {
-  const subject = subjectOf('Ingress', ingress);
-  const lines = eventsAbout(view, ingress)
-    .filter(
-      ({ type, reason = '', message }) =>
-        type === 'Warning' && reason.startsWith('Certificate') && message !== why,
-    )
-    .map(({ message = '' }) => shortened(message));
-  const edit = editRemedy(
-    'Correct its secretName, or create that Secret with `skein create secret tls`',
-    subject,
-  );
-  const turnOn = acmeRemedies(view);
-  const hasFailedOrder = turnOn.length === 0 && lines.length > 0;
-  const check = describeRemedy(
-    'Check that its hosts resolve to the machines and that port 80 is open, and read why the order failed',
-    subject,
-  );
-  const acme = hasFailedOrder ? [check] : turnOn;
-  // `skein deploy` generates the name of the Secret, so that is not where the mistake is.
-  const isGenerated = ingress.metadata.labels?.[COMPOSE_PROJECT_LABEL] !== undefined;
-  return {
-    rule: CERTIFICATE_MISSING,
-    dependsOn: CERTIFICATE_SOURCES,
-    impact: 'degraded',
-    title: `${subjectText(subject)} has no valid certificate`,
-    why,
-    evidence: lines.length === 0 ? [] : [{ label: 'Events', lines: lines.slice(0, 2) }],
-    remedies: isGenerated || hasFailedOrder ? [...acme, edit] : [edit, ...acme],
-    normalUntilMs: createdMs(ingress) + ISSUANCE_MS,
-    afterMs: 10 * MINUTE_MS,
-  };
-}
-
 export function ingressProblems(ingress: Ingress, seen: Observations): readonly Problem[] {
   const { view } = seen;
   const subject = subjectOf('Ingress', ingress);
@@ -330,7 +284,7 @@ export function ingressProblems(ingress: Ingress, seen: Observations): readonly 
         ]),
     ...problems
       .filter(({ reason }) => reason === 'CertificateMissing')
-      .map(({ message }) => certificateProblem(ingress, message, view)),
+      .map(({ message }) => missingCertificateProblem(ingress, message, view)),
     ...down,
   ];
 }

@@ -16,14 +16,6 @@ export const NEVER = Infinity;
 /** Objects that are applied together appear within this time of each other. */
 export const APPLY_MS = 5_000;
 
-/** What a certificate depends on. A change of the workload behind it is no cause. */
-export const CERTIFICATE_SOURCES: readonly string[] = [
-  'ingresses',
-  'ingressclasses',
-  'gateways',
-  'secrets',
-];
-
 export interface ContainerLog {
   readonly node: string;
   /** The pod's uid. */
