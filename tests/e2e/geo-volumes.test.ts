@@ -97,7 +97,7 @@ describe('a geo-replicated volume on containerd', function () {
     const file = join(directory, 'once.backup');
     const { code, err } = await skein('backup', file, '--volumes', passphrase);
     assert.equal(code, 0, err);
-    assert.match(err, /claim default\/data, as it was at one moment/);
+    assert.match(err, /claim default\/data: as it was at one moment/);
     assert.equal((await restore(file)).code, 0);
     assert.equal(await inPod('cat rows'), '1\n2\n');
   });
