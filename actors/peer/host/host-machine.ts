@@ -45,13 +45,27 @@ const HEAP_PART = 0.75;
 /** The memory that a peer needs without any data of its zone. */
 const OWN_BYTES = 96 * mebibyte;
 
+/** The part of V8's heap limit that may be its young generation. */
+const YOUNG_BYTES = 48 * mebibyte;
+
+/**
+ * V8's limit includes the young generation, which holds no lasting data. On a large machine, Node 24 reserves 192 MiB
+ * for that, however small `--max-old-space-size` is.
+ */
+function heapLimit(): number {
+  const flags = [process.env['NODE_OPTIONS'] ?? '', ...process.execArgv].join(' ');
+  const [, given] = [...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1) ?? [];
+  const oldBytes = Number(given) * mebibyte || Infinity;
+  return Math.min(getHeapStatistics().heap_size_limit, oldBytes + YOUNG_BYTES);
+}
+
 /**
  * The memory that this process may use for its zone's Raft log and state. V8 has its own heap limit, which by default
  * is a fraction of the machine's memory.
  */
 export function readZoneMemory(): ZoneMemory {
   const allBytes = memoryLimit();
-  const heapBytes = getHeapStatistics().heap_size_limit;
+  const heapBytes = heapLimit();
   const couldBytes = allBytes * HEAP_PART;
   const bytes = Math.max(0, Math.min(heapBytes, couldBytes) - OWN_BYTES);
   const remedy =

@@ -23,6 +23,7 @@ import { createNetworkGate } from '../../../../../actors/node/routing/pod-networ
 import { podNetworkActor } from '../../../../../actors/node/routing/pod-network/pod-network-actor.ts';
 import { createPodNetworkMemory } from '../../../../../actors/node/routing/pod-network/pod-network-state.ts';
 import { podNetworkRuleSection } from '../../../../../actors/node/routing/pod-network/pod-network-rules.ts';
+import { serviceRuleSection } from '../../../../../actors/node/routing/services/base-rules.ts';
 import { createPodPathTable } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
 import { createShellNetworkLinks } from '../../../../../actors/node/routing/pod-network/shell-network-links.ts';
 import { openUdpFrameSocket } from '../../../../../actors/node/routing/pod-network/udp-frame-socket.ts';
@@ -103,7 +104,7 @@ const links = createShellNetworkLinks(['sh']);
 const door = createNetworkGate(clock);
 const rules = createRulesetWriter({
   program: createNftProcess(['nft', '-i']),
-  sections: [podNetworkRuleSection],
+  sections: [serviceRuleSection, podNetworkRuleSection],
   families: ['ip', 'ip6'],
   clock,
   log,
