@@ -25,6 +25,7 @@ const LIMITED: Readonly<Record<string, string>> = {
   'actors/node/containers/cri/var-log.ts':
     "the links of the node's containers, and one pod's rotated logs",
   'actors/node/containers/keeper/cgroup.ts': 'the cgroups of one pod',
+  'actors/node/containers/keeper/confined-spawn.ts': "a test of one file, in one pod's keeper",
   'actors/node/containers/keeper/container-pipes.ts': "mkfifo, in one pod's keeper",
   'actors/node/containers/keeper/instances.ts': POD,
   'actors/node/containers/keeper/main.ts': POD,

@@ -12,6 +12,7 @@ export const COUNTED_SERVICES_LIMIT = 500;
 const SPLIT_LIMIT = 16;
 
 export const CLASSES = ['1xx', '2xx', '3xx', '4xx', '5xx'] as const;
+const SERVER_ERRORS = CLASSES.indexOf('5xx');
 export const BOUNDS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000] as const;
 const TABLE = 'latency';
 
@@ -96,14 +97,15 @@ export function parseTraffic(text: string): TrafficReading | undefined {
   const first = columns.indexOf('hrsp_1xx');
   const sections = new Map<string, number[]>();
   for (const [line, name] of text.matchAll(/^([^,\n]+),BACKEND,.*/gm)) {
-    const cells = line.split(',', columns.indexOf('hrsp_other') + 1);
+    // The last column that is needed, hrsp_other, follows those of the classes.
+    const cells = line.split(',', first + CLASSES.length + 1);
     const counts = Object.assign(
       noCounts(),
       cells.slice(first, first + CLASSES.length).map(Number),
     );
     const isHttp = cells[first] !== '';
     if (isHttp)
-      counts[CLASSES.indexOf('5xx')] = serverErrorsOf((column) =>
+      counts[SERVER_ERRORS] = serverErrorsOf((column) =>
         Number(cells[columns.indexOf(column)] ?? 0),
       );
     sections.set(name!, counts);
@@ -151,9 +153,8 @@ export const increaseOf = (counts: Counts, earlier: Counts = []): Counts =>
 
 /** `serverErrorsOf` combines counters that HAProxy does not read at one instant, so it can fall by one without a wrap. */
 function sectionIncreaseOf(counts: Counts, earlier: Counts = []): Counts {
-  return increaseOf(counts, earlier).map((increase, i) =>
-    i < CLASSES.length ? Math.max(0, counts[i]! - (earlier[i] ?? 0)) : increase,
-  );
+  const errors = Math.max(0, counts[SERVER_ERRORS]! - (earlier[SERVER_ERRORS] ?? 0));
+  return increaseOf(counts, earlier).with(SERVER_ERRORS, errors);
 }
 
 /** Whether a section has had a response with 4xx or 5xx between two readings. A client that leaves counts as 4xx. */

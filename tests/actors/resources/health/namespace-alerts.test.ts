@@ -133,7 +133,7 @@ describe('the editor of a namespace', () => {
     assert.match(await bob('alerts silence Slow --for 1h --why test'), /in namespace shop/);
     assert.match(await bob('alerts silence Slwo --for 1h --why test'), /did you mean Slow/);
     const [, id] = /^silence (\S+)/.exec(await bob('alerts silence all --for 1h --why sale')) ?? [];
-    assert.match(await admin('alerts -n shop'), /nobody \(bob: sale\)/);
+    assert.match(await admin('alerts -n shop'), /nobody \(silenced by bob: sale\)/);
     assert.match(await admin('alerts -n bank'), /nobody yet/);
     assert.match(await bob('alerts silence all -n bank --for 1h --why x'), /forbidden/);
     assert.match(
