@@ -219,6 +219,7 @@ describe('holds on simulated machines', () => {
       await restart();
       await reach(machines.of(coordinator).proxy.isHolding);
       cluster.freeze(silent);
-      assert.ok(await world.waitFor(isStopped, 4, TICK_SECONDS));
+      // The database is stopped for less than a tick.
+      assert.ok(await world.waitFor(isStopped, 4, 0.01));
     }));
 });
