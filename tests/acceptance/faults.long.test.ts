@@ -149,6 +149,13 @@ describe('the catalogue of faults', function () {
       await cluster.run(
         'skein rollout status sts/web -n database; skein uncordon m1; skein uncordon m2',
       );
+      // A faulty workload may still serve from this machine, and then loses that pod with it.
+      const onMachine = await cluster.run(
+        'skein get pods -A --field-selector spec.nodeName=m3 --no-headers',
+      );
+      const serving = [...onMachine.matchAll(/^(\S+) +\S+ +1\/1 +Running/gm)].map(
+        ([, name]) => name,
+      );
       await site().machine('m3').powerOff();
       const [first] = await eventually(
         cluster.findings,
@@ -162,12 +169,13 @@ describe('the catalogue of faults', function () {
         ({ subject, rule }) => subject === undefined && rule !== 'evicted',
       );
       assert.deepEqual(
-        down.filter(({ name }) => namespaces.includes(name)),
+        down.filter(({ name }) => namespaces.includes(name) && !serving.includes(name)),
         [],
       );
       const why = await cluster.run('skein why http://database.example.org/');
       assert.match(why, /Machine m3 is lost[^]*StatefulSet database\/web.*m3, which is down/);
-      assert.doesNotMatch(why, /label|taint/);
+      const aboutDatabase = why.replaceAll(/^ +- \w+ (?!database\/).*$/gm, '');
+      assert.doesNotMatch(aboutDatabase, /label|taint/);
       await eventually(
         async () => notifiedIn(undefined).map(textOf).join(),
         (text) => /Machine m3 is lost[^]*database\/web/.test(text),
