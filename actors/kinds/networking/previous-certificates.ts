@@ -6,30 +6,43 @@ import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 const PREVIOUS_SECRETS = 'skein.dev/previous-tls-secrets';
 const PREVIOUS_LIMIT = 3;
 
-/** The Secrets that stand in for this one, the latest first. */
-export function previousSecrets(
-  { metadata }: Readonly<Ingress>,
-  secretName: string,
-): readonly string[] {
+/** By the name of a Secret. */
+function readPrevious({ metadata }: Readonly<Ingress>): ReadonlyMap<string, readonly string[]> {
   const entries = metadata?.annotations?.[PREVIOUS_SECRETS]?.split(';') ?? [];
-  const entry = entries.find((one) => one.startsWith(`${secretName}=`));
-  return (
-    entry
-      ?.slice(secretName.length + 1)
-      .split(',')
-      .slice(0, PREVIOUS_LIMIT) ?? []
+  return new Map(
+    entries.toReversed().flatMap((entry) => {
+      const [name = '', previous] = entry.split('=');
+      return previous === undefined ? [] : [[name, previous.split(',', PREVIOUS_LIMIT)] as const];
+    }),
   );
 }
 
+/** The Secrets that stand in for this one, the latest first. */
+export const previousSecrets = (
+  ingress: Readonly<Ingress>,
+  secretName: string,
+): readonly string[] => readPrevious(ingress).get(secretName) ?? [];
+
+/** An entry of `tls` without hosts is the default certificate. */
+const hostsOrDefault = (hosts: readonly string[] = []): readonly (string | undefined)[] =>
+  hosts.length === 0 ? [undefined] : hosts;
+
 export function rememberSecrets(next: Ingress, old: Readonly<Ingress>): void {
-  const entries = (next.spec?.tls ?? []).flatMap(({ secretName = '', hosts = [] }) => {
-    const before = old.spec?.tls?.find((one) =>
-      hosts.length === 0
-        ? (one.hosts ?? []).length === 0
-        : hosts.some((host) => one.hosts?.includes(host)),
-    )?.secretName;
+  const oldEntries = old.spec?.tls ?? [];
+  const previous = readPrevious(old);
+  const firstEntryOf = new Map<string | undefined, number>();
+  for (const [index, { hosts }] of oldEntries.entries())
+    for (const host of hostsOrDefault(hosts))
+      if (!firstEntryOf.has(host)) firstEntryOf.set(host, index);
+
+  const entries = (next.spec?.tls ?? []).flatMap(({ secretName = '', hosts }) => {
+    const first = hostsOrDefault(hosts).reduce(
+      (least, host) => Math.min(least, firstEntryOf.get(host) ?? Infinity),
+      Infinity,
+    );
+    const before = oldEntries[first]?.secretName;
     const names =
-      before === undefined || secretName === '' ? [] : [before, ...previousSecrets(old, before)];
+      before === undefined || secretName === '' ? [] : [before, ...(previous.get(before) ?? [])];
     const others = names
       .filter((name) => name !== secretName && name !== '')
       .slice(0, PREVIOUS_LIMIT);
