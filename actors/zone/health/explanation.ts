@@ -2,10 +2,17 @@
 
 import type { Clock } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import type { Consequence, Evidence, Finding, Remedy } from '../../objects/health/finding.ts';
+import type {
+  Consequence,
+  Evidence,
+  Finding,
+  Remedy,
+  Subject,
+} from '../../objects/health/finding.ts';
 import { idOf } from './alert.ts';
 import type { ComparisonReadings } from './comparison/comparison-readings.ts';
 import { compare, type Comparison, type Reader } from './comparison/comparison.ts';
+import { namesObject } from './comparison/observation.ts';
 import { withLogCause } from './log-causes.ts';
 import { lastLines, type LogReaders } from './log-evidence.ts';
 import type { RootCause } from './root-causes.ts';
@@ -50,31 +57,33 @@ export const findingOf = (root: RootCause): Symptom => ({
 });
 
 /**
- * An undo is better than a workaround, if the cause names the changed object. It is better than an edit that is left to
+ * An undo is better than a workaround, if the cause names the changed or deleted object. It is better than an edit that is left to
  * the user, if it is one command or says what that object had before.
  */
-function isUndoBetter({ edit }: Remedy, undo: Remedy, cause: string): boolean {
+function isUndoBetter(
+  { edit }: Remedy,
+  undo: Remedy,
+  cause: string,
+  missing: Subject | undefined,
+): boolean {
   const { edit: changed } = undo;
   const showsValues = changed !== undefined && !['Secret', 'ConfigMap'].includes(changed.kind);
+  if (missing !== undefined && cause.split(/[^\w-]+/).includes(missing.name)) return true;
   if (edit !== undefined && undo.request !== undefined) return true;
   if (!showsValues) return false;
-  const { kind, namespace, name } = changed;
-  const isNamed = [`${namespace}/${name}`, name].some((one) =>
-    `${cause} `.toLowerCase().includes(`${kind.toLowerCase()} ${one} `),
-  );
-  return isNamed || (edit !== undefined && idOf(changed) === idOf(edit));
+  return namesObject(cause, changed) || (edit !== undefined && idOf(changed) === idOf(edit));
 }
 
 /** The remedy of a known cause usually comes first. */
 export function remediesOf(
   { remedies, isUnexplained, why = '' }: Pick<Symptom, 'remedies' | 'isUnexplained' | 'why'>,
-  { remedies: compared, hasCause }: Pick<Comparison, 'remedies' | 'hasCause'>,
+  { remedies: compared, hasCause, missing }: Pick<Comparison, 'remedies' | 'hasCause' | 'missing'>,
 ): readonly Remedy[] {
   if (hasCause) return compared.slice(0, 1);
   const [first, second] =
     isUnexplained === true
       ? [compared, remedies]
-      : remedies[0] && compared[0] && isUndoBetter(remedies[0], compared[0], why)
+      : remedies[0] && compared[0] && isUndoBetter(remedies[0], compared[0], why, missing)
         ? [compared.slice(0, 1), remedies]
         : [remedies, compared.slice(0, 1)];
   const keyOf = ({ command, text }: Remedy): string => command ?? text;

@@ -21,7 +21,7 @@ import {
 } from '../symptoms/symptom.ts';
 import { closenessOf, inputsOf, namedServices, templateOf, UNRELATED } from './neighbourhood.ts';
 import type { Neighbour, Neighbourhood } from './neighbourhood.ts';
-import { durationText, type Observation } from './observation.ts';
+import { durationText, namesObject, type Observation } from './observation.ts';
 import { isRoute } from './route-changes.ts';
 import { changesTemplate, isUndoing, restores, undoRemedy } from './undo.ts';
 
@@ -37,7 +37,7 @@ const RESTART_MS = 8_000;
 /** How much further away than a Service its other clients are. */
 const SHARING_DISTANCE = 2;
 const FIELDS_LIMIT = 2;
-/** How much likelier a change is when a log line or a limit points to it. */
+/** How much likelier a change is when a known cause, a log line, a limit or a dangling reference points to it. */
 const CONFIRMED = 3;
 /** The same, when a log line has only a word of the changed name, as "password" is one of DB_PASSWORD. */
 const HINTED = 1.5;
@@ -53,9 +53,10 @@ export interface ChangeFacts {
   readonly onset: Onset;
   /** Whether the onset is the present moment, because nothing tells when the fault began. */
   readonly isOngoing: boolean;
-  /** The other observations, and the new log lines and known causes. They may point to a change. */
+  /** The other observations, the new log lines and the known causes. They may point to a change. */
   readonly others: readonly Observation[];
   readonly newLines: readonly string[];
+  readonly causes: readonly string[];
   readonly mayList: MayList;
   readonly hidesValues: boolean;
   readonly seen: Observations;
@@ -69,6 +70,7 @@ interface Candidate {
   /** How likely it is to break something, regardless of its time. */
   readonly weight: number;
   readonly remedy?: Remedy | undefined;
+  readonly missing?: Subject | undefined;
 }
 
 /** Fields that do not change what a running program does. */
@@ -98,23 +100,36 @@ function fieldWeight(kind: string, change: FieldChange): number {
   return isNewVariable || change.field.endsWith(' added') ? ADDITION : 1;
 }
 
-/** More than 1 if a new log line has the field's name or its new value, or a limit that the field sets is reached. */
+/** Every cause names its workload, and a Secret or ConfigMap has keys that concern others. */
+const isPartOfCause = (change: FieldChange, owner: Subject, causes: readonly string[]): boolean =>
+  !isWorkload(owner.kind) &&
+  !['Secret', 'ConfigMap'].includes(owner.kind) &&
+  fieldWeight(owner.kind, change) > RARELY &&
+  causes.some((cause) => namesObject(cause, owner));
+
+/**
+ * More than 1 if a known cause names the changed object, a new log line has the field's name or its new value, or a
+ * limit that the field sets is reached.
+ */
 function confirmationOf(
-  { field, after }: FieldChange,
+  change: FieldChange,
   owner: Subject,
-  { others, newLines }: ChangeFacts,
+  { others, newLines, causes }: ChangeFacts,
 ): number {
+  const { field, after } = change;
+  const lines = [...newLines, ...causes];
   const name = /(?:\.env\.|^(?:key|variable|file) )(\S+)/.exec(field)?.[1];
   const words = [name, after].filter(
     (word) => word !== undefined && /^(?=.*[a-z]).{4,}$/i.test(word),
   );
   const isConfirmed =
-    newLines.some((line) => words.some((word) => line.includes(word!))) ||
+    isPartOfCause(change, owner, causes) ||
+    lines.some((line) => words.some((word) => line.includes(word!))) ||
     others.some(({ about, fields }) => about && idOf(about) === idOf(owner) && fields?.test(field));
   if (isConfirmed) return CONFIRMED;
   const longWordsOf = (text = ''): readonly string[] =>
     text.toLowerCase().match(/[a-z]{5,}/g) ?? [];
-  const logged = new Set(newLines.flatMap((line) => longWordsOf(line)));
+  const logged = new Set(lines.flatMap((line) => longWordsOf(line)));
   return longWordsOf(name).some((word) => logged.has(word)) ? HINTED : 1;
 }
 
@@ -246,7 +261,13 @@ function recordedCandidates(namespace: string, facts: ChangeFacts): readonly Can
       .sort((a, b) => b.factor - a.factor);
     const isMinor =
       (isConfiguration && (action === 'created' || users.length === 0)) || kind === 'Pod';
-    const own = fields[0] === undefined ? (isMinor ? RARELY : 1) : weightOf(fields[0]);
+    const isMissing =
+      action === 'deleted' &&
+      !isMinor &&
+      later.length === 0 &&
+      neighbourhood.distanceOf(subject) < UNRELATED;
+    const ofWholeObject = isMissing ? CONFIRMED : isMinor ? RARELY : 1;
+    const own = fields[0] === undefined ? ofWholeObject : weightOf(fields[0]);
     const named = `${isWorkload(kind) ? '' : `${kind} `}${namespace === facts.namespace || namespace === '' ? '' : `${namespace}/`}${name}`;
     const shown = { ...change, fields: hidesValues ? fields.map(withoutValue) : fields };
     const wasUndone = fields[0] !== undefined && isUndone(fields[0]);
@@ -260,6 +281,7 @@ function recordedCandidates(namespace: string, facts: ChangeFacts): readonly Can
         effectiveMs: effect?.effectiveMs,
         text: `${userText(change.user)} ${isRestart ? `restarted ${named}` : `${action} ${named}${what}`}`,
         weight: closenessOf(distance) * own * (effect?.factor ?? 1),
+        missing: isMissing ? subject : undefined,
         // A restart has no earlier state to return to.
         remedy:
           isRestart || wasUndone || undoes || own <= RARELY
@@ -370,10 +392,11 @@ export function changesBefore(facts: ChangeFacts): readonly Observation[] {
     ...eventCandidates(facts),
   ]
     .filter(({ atMs }) => atMs <= latestMs && atMs >= earliestMs - WINDOW_MS)
-    .map(({ atMs, effectiveMs = atMs, text, weight, remedy }) => ({
+    .map(({ atMs, effectiveMs = atMs, text, weight, remedy, missing }) => ({
       text: `${whenText(atMs, facts)}, ${text}`,
       score: weight / (1 + Math.max(0, earliestMs - effectiveMs) / halfLifeMs),
       remedy,
+      missing,
     }))
     .sort((a, b) => b.score - a.score);
 }

@@ -41,6 +41,8 @@ export interface Comparison {
   readonly observations: readonly string[];
   /** The most likely first. */
   readonly remedies: readonly Remedy[];
+  /** The deleted object that the first remedy brings back. */
+  readonly missing?: Subject | undefined;
   /** Whether an observation explains the fault by itself. */
   readonly hasCause: boolean;
   /** The workloads that such observations are about. */
@@ -84,7 +86,7 @@ function byNewLine(
 function rank(
   changes: readonly Observation[],
   others: readonly Observation[],
-): Pick<Comparison, 'observations' | 'remedies'> {
+): Pick<Comparison, 'observations' | 'remedies' | 'missing'> {
   const excludesChanges = others.some(({ rulesOutChanges }) => rulesOutChanges);
   const [best] = changes;
   const likely = changes
@@ -106,7 +108,11 @@ function rank(
     ({ command }, index) =>
       command === undefined || offered.findIndex((one) => one.command === command) === index,
   );
-  return { observations: ranked.slice(0, OBSERVATIONS_LIMIT).map(({ text }) => text), remedies };
+  return {
+    observations: ranked.slice(0, OBSERVATIONS_LIMIT).map(({ text }) => text),
+    remedies,
+    missing: likely.find(({ remedy }) => remedy !== undefined)?.missing,
+  };
 }
 
 /**
@@ -181,10 +187,10 @@ export async function compare(
     onset: onset ?? { earliestMs: seen.nowMs, latestMs: seen.nowMs },
     isOngoing: onset === undefined,
     others,
-    newLines: [
-      ...logs.flatMap(lastLinesOf).map(({ text }) => text),
-      ...symptoms.flatMap(({ why, isUnexplained }) => (isUnexplained === true ? [] : (why ?? []))),
-    ],
+    newLines: logs.flatMap(lastLinesOf).map(({ text }) => text),
+    causes: symptoms.flatMap(({ why, isUnexplained }) =>
+      isUnexplained === true ? [] : (why ?? []),
+    ),
     mayList: (resource, within) =>
       (root.dependsOn?.includes(resource.plural) ?? true) && mayList(resource, within),
     hidesValues,

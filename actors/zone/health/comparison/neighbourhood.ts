@@ -193,9 +193,12 @@ export function neighbourhoodOf(
     const autoscalers = view
       .list('HorizontalPodAutoscaler', namespace)
       .filter((one) => one.spec?.scaleTargetRef.name === name);
+    // Its Service may have been deleted.
+    const namesake = { kind: 'Service', namespace, name };
     reach(
       [
         ...inputs,
+        ...(view.get('Service', namespace, name) === undefined ? [namesake] : []),
         ...policies.map((one) => subjectOf('NetworkPolicy', one)),
         ...autoscalers.map((one) => subjectOf('HorizontalPodAutoscaler', one)),
         ...view

@@ -9,6 +9,8 @@ export interface Observation {
   readonly remedy?: Remedy | undefined;
   /** The workload that it is about. */
   readonly about?: Subject | undefined;
+  /** It is the deletion of this object, to which something still refers. */
+  readonly missing?: Subject | undefined;
   /** The fields of a change that would explain it. */
   readonly fields?: RegExp;
   /** It shows a fault of single pods that no change has made, so undoing a change would not help. */
@@ -16,6 +18,12 @@ export interface Observation {
   /** Whether it explains the fault by itself, so that no other remedy can help. */
   readonly isCause?: boolean;
 }
+
+/** Whether a cause has the object's kind and name, as "networkpolicy shop/db keeps the proxies out" does. */
+export const namesObject = (cause: string, { kind, namespace, name }: Subject): boolean =>
+  [`${namespace}/${name}`, name].some((one) =>
+    `${cause} `.toLowerCase().includes(`${kind.toLowerCase()} ${one} `),
+  );
 
 export function durationText(ms: number): string {
   const seconds = Math.max(1, Math.round(ms / 1_000));

@@ -148,6 +148,9 @@ export function undoRemedy(
   if (later.some((one) => one.action !== 'changed')) return undefined;
   if (action === 'deleted') {
     if (kind === 'Pod' || kind === 'Job') return undefined;
+    // Its manifest would give it an empty volume.
+    if (kind === 'PersistentVolumeClaim')
+      return runRemedy(`Bring ${name} back with its data`, namespace, 'volumes', 'undelete', name);
     const how =
       project === undefined ? 'apply its manifest again' : `run \`skein deploy\` for ${project}`;
     return { text: `Bring ${kind} ${name} back: ${how}` };

@@ -16,6 +16,10 @@ import { createCluster, testDeployment, testService } from '../replication/clust
 import { testSources } from './sources.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { replicaDifference } from '../../../../actors/zone/health/comparison/differences.ts';
+import { changesBefore } from '../../../../actors/zone/health/comparison/changes-before.ts';
+import { neighbourhoodOf } from '../../../../actors/zone/health/comparison/neighbourhood.ts';
+import { undoRemedy } from '../../../../actors/zone/health/comparison/undo.ts';
+import type { Observations } from '../../../../actors/zone/health/symptoms/symptom.ts';
 
 /** The fault began so many seconds ago. All other times are in seconds from its onset. */
 const AGE = 125;
@@ -75,7 +79,9 @@ describe('the comparison of before and after', () => {
         ['web', 'api'].includes(name) && {
           envFrom: [{ secretRef: { name: 'keys', optional: true } }],
         },
-        ['web', 'worker'].includes(name) && { args: ['--backend=http://api/'] },
+        ['web', 'worker'].includes(name) && {
+          args: ['--backend=http://api/', '--cache=cache:6379'],
+        },
       );
       await cluster.create('Deployment', deployment);
       const service = testService(name);
@@ -152,14 +158,12 @@ describe('the comparison of before and after', () => {
         .filter(({ atMs }) => atMs >= sinceMs && atMs < untilMs);
     };
 
-  async function diagnose(
-    story: Story,
-    query: Partial<DiagnosisQuery> = {},
-  ): Promise<readonly Finding[]> {
-    const { store, objects, simulated } = cluster.eye();
-    const onsetMs = simulated.clock.wallMs() - 1_000 * AGE;
+  async function historyOf(
+    onsetMs: number,
+    timed: Story['changes'] = [],
+  ): Promise<Observations['records']> {
     const history = createMemoryStore();
-    const changes = (story.changes ?? []).toReversed().map(([at, change]): RecordedChange => ({
+    const changes = timed.toReversed().map(([at, change]): RecordedChange => ({
       time: new Date(onsetMs + 1_000 * at).toISOString(),
       user: 'user:anna',
       action: 'changed',
@@ -169,11 +173,21 @@ describe('the comparison of before and after', () => {
       moreFields: 0,
       ...change,
     }));
-    const namespaceUid = objects.view.get('Namespace', '', 'default')!.metadata.uid;
+    const namespaceUid = cluster.eye().objects.view.get('Namespace', '', 'default')!.metadata.uid;
     await history.transact({
       compare: [],
       success: [historyRecords.at('default').put({ namespaceUid, changes })],
     });
+    return history.view;
+  }
+
+  async function diagnose(
+    story: Story,
+    query: Partial<DiagnosisQuery> = {},
+  ): Promise<readonly Finding[]> {
+    const { store, objects, simulated } = cluster.eye();
+    const onsetMs = simulated.clock.wallMs() - 1_000 * AGE;
+    const records = await historyOf(onsetMs, story.changes);
     // The Ingress only makes the diagnoser read the proxies' metrics.
     const view = {
       ...objects.view,
@@ -190,7 +204,7 @@ describe('the comparison of before and after', () => {
     const reader = { mayReadLogs: () => true, mayList: () => true };
     let found: readonly Finding[] | undefined;
     void diagnoseObjects(
-      { ...sources, records: history.view },
+      { ...sources, records },
       { namespace: 'default', searchesLogs: true, ...reader, ...query },
     ).then((all) => (found = all));
     await cluster.until('it is diagnosed', () => found !== undefined);
@@ -291,6 +305,69 @@ describe('the comparison of before and after', () => {
       { remedies: [{ text: 'Undo', edit: service }], hasCause: false },
     );
     assert.equal(first!.text, 'Undo');
+  });
+
+  it('suspects the deletion of what a workload still names, and brings that back first', async () => {
+    const linesAfterDeleting = (name: string): Promise<readonly string[]> =>
+      linesOf({
+        requests: FAILING,
+        logs: { web: ['GET / 200', 'getaddrinfo ENOTFOUND cache'] },
+        changes: [
+          [-8, changed('web', 'main.env.COLOUR', 'red', 'blue')],
+          [-1, { kind: 'Service', name, action: 'deleted' }],
+        ],
+      });
+    const lines = await linesAfterDeleting('cache');
+    assert.match(lines[1]!, /no such Service/);
+    assert.equal(lines[2], '1 s before, anna deleted Service cache');
+    assert.equal(lines.at(-1), 'Bring Service cache back: apply its manifest again');
+    assert.match((await linesAfterDeleting('mail'))[2]!, /changed web/);
+  });
+
+  it('brings a deleted claim back with its data', () => {
+    const change = { kind: 'PersistentVolumeClaim', name: 'data', action: 'deleted', fields: [] };
+    const { view } = cluster.eye().objects;
+    const remedy = undoRemedy({ ...change, time: '', user: '', moreFields: 0 } as RecordedChange, {
+      namespace: 'shop',
+      later: [],
+      restarts: undefined,
+      view,
+    });
+    assert.equal(remedy?.command, 'skein volumes undelete data -n shop');
+  });
+
+  it('prefers the change of an object that a known cause names, unless it is harmless', async () => {
+    const { objects, simulated } = cluster.eye();
+    const nowMs = simulated.clock.wallMs();
+    const firstFor = async (field: string, cause: string): Promise<string> => {
+      const records = await historyOf(nowMs, [
+        [-15, changed('web', 'main.env.COLOUR', 'red', 'blue')],
+        [-1, { ...changed('api', field, '80', '81'), kind: 'NetworkPolicy' }],
+      ]);
+      const seen = {
+        view: objects.view,
+        records,
+        nowMs,
+        routes: () => ({ hosts: [] }),
+      } as unknown as Observations;
+      const web = { kind: 'Deployment', namespace: 'default', name: 'web' };
+      return changesBefore({
+        namespace: 'default',
+        neighbourhood: neighbourhoodOf([web], seen, () => true),
+        onset: { earliestMs: nowMs, latestMs: nowMs },
+        isOngoing: false,
+        others: [],
+        newLines: [],
+        causes: [cause],
+        mayList: () => true,
+        hidesValues: false,
+        seen,
+      })[0]!.text;
+    };
+    const [port, cause] = ['ingress.0.ports.0.port', 'networkpolicy default/api keeps it out'];
+    assert.match(await firstFor(port, cause), /NetworkPolicy api/);
+    assert.match(await firstFor('annotations.owner', cause), /changed web/);
+    assert.match(await firstFor(port, 'networkpolicy default/db keeps it out'), /changed web/);
   });
 
   it('names the change, the limit and the new line, and passes over harmless and later changes', async () => {
