@@ -8,7 +8,7 @@ export interface PlantedBug {
   readonly says: string;
   readonly edit: SourceEdit;
   readonly episode: Episode;
-  /** The guarantee that breaks with this seed. */
+  /** The guarantee that breaks with this seed, or with one of the next. */
   readonly breaks: string;
   readonly seed: number;
 }
