@@ -50,6 +50,8 @@ const SURGE = { factor: 10, replicas: 20, weight: 2 } as const;
 export interface ChangeFacts {
   readonly namespace: string;
   readonly neighbourhood: Neighbourhood;
+  /** Of the workloads that keep logging a new line. The fault has reached them, however far they are. */
+  readonly troubled: Neighbourhood;
   readonly onset: Onset;
   /** Whether the onset is the present moment, because nothing tells when the fault began. */
   readonly isOngoing: boolean;
@@ -187,9 +189,9 @@ function configurationEffect(
 function distanceOf(
   change: RecordedChange,
   subject: Subject,
-  { neighbourhood, namespace, seen: { view } }: ChangeFacts,
+  { neighbourhood, troubled, namespace, seen: { view } }: ChangeFacts,
 ): number {
-  const known = neighbourhood.distanceOf(subject);
+  const known = Math.min(neighbourhood.distanceOf(subject), troubled.distanceOf(subject));
   if (known < UNRELATED || subject.namespace === '') return known;
   const isNear = (kind: string, name = ''): boolean =>
     neighbourhood.distanceOf({ ...subject, kind, name }) === 0;

@@ -150,10 +150,10 @@ export async function compare(
       : readings?.metrics(workloads, first?.earliestMs ?? seen.nowMs),
     Promise.all(workloads.slice(0, LOGS_LIMIT).map(readLogs)).then((all) => all.flat()),
   ]);
-  const [lasting] = logs.flatMap(({ sample, changes }) =>
-    changes.added.filter((template) => keepsComing(template, sample.readMs)),
-  );
-  const onset = first && byNewLine(first, failures, lasting);
+  const lastingOf = ({ sample, changes }: (typeof logs)[number]): readonly LogTemplate[] =>
+    changes.added.filter((template) => keepsComing(template, sample.readMs));
+  const onset = first && byNewLine(first, failures, logs.flatMap(lastingOf)[0]);
+  const troubled = logs.filter((log) => lastingOf(log).length > 0).map(({ workload }) => workload);
 
   const replicas = workloads
     .filter(({ distance }) => distance === 0)
@@ -184,6 +184,7 @@ export async function compare(
   const changes = changesBefore({
     namespace,
     neighbourhood,
+    troubled: neighbourhoodOf(troubled, seen, mayReadLogs),
     onset: onset ?? { earliestMs: seen.nowMs, latestMs: seen.nowMs },
     isOngoing: onset === undefined,
     others,

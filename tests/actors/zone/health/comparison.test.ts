@@ -275,6 +275,20 @@ describe('the comparison of before and after', () => {
     assert.match(lines[1]!, /changed api: variable DB_PASSWORD/);
   });
 
+  it("prefers a dependency's later change if that dependency keeps logging a new line", async () => {
+    const firstFor = async (line: string): Promise<string> => {
+      const changes = [
+        [-12, changed('web', 'main.env.COLOUR', 'red', 'blue')],
+        [-1, changed('api', 'main.env.MODE', 'a', 'b')],
+      ] as const;
+      return (
+        await linesOf({ requests: FAILING, logs: { api: ['GET / 200', line] }, changes })
+      )[1]!;
+    };
+    assert.match(await firstFor('Unknown option'), /changed api/);
+    assert.match(await firstFor('GET / 200'), /changed web/);
+  });
+
   it('suspects a surge of the replicas of another client of a dependency', async () => {
     const firstFor = async (replicas: string): Promise<string> => {
       const changes = [
@@ -354,6 +368,7 @@ describe('the comparison of before and after', () => {
       return changesBefore({
         namespace: 'default',
         neighbourhood: neighbourhoodOf([web], seen, () => true),
+        troubled: neighbourhoodOf([], seen, () => true),
         onset: { earliestMs: nowMs, latestMs: nowMs },
         isOngoing: false,
         others: [],
