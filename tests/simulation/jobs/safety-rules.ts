@@ -38,7 +38,7 @@ export const SAFETY_RULES: Readonly<Record<string, SafetyRule>> = {
   'a zone that loses the namespace remembers what it passed on': {
     file: 'stale-records.js',
     edit: ['!isPassedOn(key, zone)', 'true'],
-    test: 'lost the namespace',
+    test: 'is removed from',
     finds: RAN_TWICE,
   },
   'only the home zone expires a Job': {

@@ -279,6 +279,36 @@ describe('Jobs that run in any zone', () => {
     assert.deepEqual([...world.starts.values()].at(-1), ['paris']);
   });
 
+  for (const end of ['finishes', 'is deleted']) {
+    it(`keep a leaving zone in the spread until the last one ${end}`, async () => {
+      world = await openJobZones(7);
+      await submit('long', jobSpec(60_000));
+      await started('long');
+      await world.send('DELETE', `${PLACEMENTS}/placement`);
+      await world.zones.pass(30_000);
+      assert.equal(world.job('paris', 'long')?.status?.active, 1);
+      if (end === 'is deleted') await world.send('DELETE', `${JOBS}/long`);
+      await world.until('the spread ends', () => world.homeIn('aws') === undefined);
+      assert.equal(world.isComplete('long', ['aws']), end === 'finishes');
+    });
+  }
+
+  it('are not run again by a former home zone that is removed from the federation', async () => {
+    world = await openJobZones(7);
+    await submit('long', jobSpec(600_000));
+    await started('long');
+    world.powerOff('aws');
+    await world.until('the home zone moves', () => world.homeIn('office') !== 'aws');
+    world.powerOn('aws');
+    await world.zones.pass(30_000);
+    const removal = { spec: { remove: 'aws' } };
+    await world.send('POST', '/apis/skein.dev/v1/zonechanges', removal, 'office');
+    await world.until('it has left the spread', () => world.homeIn('aws') === undefined);
+    await world.zones.pass(30_000);
+    assert.notEqual(world.job('aws', 'long'), undefined);
+    assert.deepEqual(world.starts.get('long'), ['paris']);
+  });
+
   it('are not run again by a former home zone that lost the namespace while it was away', async () => {
     world = await openJobZones(7);
     await world.send('POST', CRON_JOBS, cronJob('tick', 1_000));

@@ -24,6 +24,7 @@ import {
   type SpreadNamespace,
 } from '../../../objects/federation/charter.ts';
 import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
+import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
 import { loopWork, type DutyDefinition } from '../../duties/duty.ts';
 import { whileFederated } from '../while-federated.ts';
 import type { ChangeStreamHeader } from './change-stream.ts';
@@ -151,6 +152,10 @@ const affectsSpread = ({ type, kv }: WatchEvent): boolean =>
 const spreadingLoop = (deps: SpreadingDependencies): LoopDefinition => ({
   watch: ({ wake }) => [
     deps.objects.view.watch(['Placement', 'Namespace', 'PersistentVolumeClaim'], wake),
+    // A leaving zone stays until its run-once workloads have finished or are deleted.
+    deps.objects.view.watch([...RUNS_ONCE], ({ key }) => {
+      if (entryOf(charterOf(deps.store.view), key.namespace)?.leaving !== undefined) wake();
+    }),
     watchAlways(deps.store, zonesPrefix, prefixEnd(zonesPrefix), {
       events: (events) => {
         if (events.some(affectsSpread)) wake();
