@@ -29,7 +29,10 @@ describe('the simulated owner, with a planted bug', function () {
         ...(isOfProject ? ['--project'] : []),
       ];
       const generate = isOfProject ? generateProjectSequence : generateSequence;
-      await expectPass(generate(await findFailure(name, flags)));
+      const found = await findFailure(name, flags);
+      if (found !== seed)
+        console.log(`      To save the search, set the seed of ${name} to ${found}.`);
+      await expectPass(generate(found));
     });
   }
 

@@ -94,7 +94,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   {
     name: 'rollback-is-lost',
     says: 'a repeated deployment takes the broken version for the previous one',
-    edits: [['failed-rollout.js', '(await readVersions(objects)).at(-1)?.services ?? []', '[]']],
+    edits: [['failed-rollout.js', 'recorded.find(', '[].find(']],
     seed: 92,
     isOfProject: true,
   },
