@@ -1,5 +1,5 @@
 // The application page on real containers in two zones: HAProxy's request metrics, who may read them, pod traffic, and
-// a terminal in a pod of the other zone.
+// a terminal in a pod of the other zone. The page of the machine that runs its pods.
 
 import assert from 'node:assert/strict';
 import type { Browser } from 'playwright-core';
@@ -180,6 +180,36 @@ describe('the application page of a spread namespace', function () {
     await page.getByRole('button', { name: 'Save' }).click();
     await page.getByText('Saved.').waitFor();
     assert.equal(await skein('get deploy/web -n shop -o jsonpath={.spec.replicas}'), '3');
+    assert.deepEqual(troubles, []);
+  });
+
+  it("draws a machine's charts, and shows what each of its pods uses", async () => {
+    await skein('create serviceaccount operator');
+    await skein(
+      'create clusterrolebinding operator --clusterrole cluster-admin --serviceaccount default:operator',
+    );
+    const { page, troubles } = await openPage(browser, undefined);
+    await signIn(page, zones.apiOf('paris'), await skein('create token operator'), '#/machines');
+    await page.getByRole('link', { name: 'paris', exact: true }).first().click();
+    const legends = {
+      CPU: /used [\d.]+ %.*by pods [\d.]+ %/,
+      Memory: /used [\d.]+ [MG]iB.*by pods [\d.]+ [KM]iB.*installed [\d.]+ GiB/,
+      Network: /sent [\d.]+ \w+\/s.*received [\d.]+ \w+\/s/,
+    };
+    for (const [name, legend] of Object.entries(legends)) {
+      const chart = page.getByRole('figure', { name });
+      await eventually(
+        () => chart.textContent(),
+        (text) => legend.test(text ?? ''),
+      );
+      await chart.locator('canvas').waitFor();
+    }
+    const pod = page.getByRole('region', { name: 'Pods' }).getByRole('row', { name: /bank/ });
+    await eventually(
+      () => pod.textContent(),
+      (text) => /CPU.*[KM]iB/.test(text ?? ''),
+    );
+    await assertLooksRight(page, 'real-machine');
     assert.deepEqual(troubles, []);
   });
 });
