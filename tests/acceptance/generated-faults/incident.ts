@@ -216,7 +216,7 @@ const starvesOthers = (change: Change): boolean =>
   ((change.after?.['spec'] as { replicas?: number } | undefined)?.replicas ?? 0) >
     SHARED_REPLICAS_LIMIT;
 
-/** Undefined if no change has broken the site. Throws if a change needs the cluster to itself, and `isAlone` is false. */
+/** Undefined if no change has broken the site for long. Throws if a change needs a cluster of its own, unless `isAlone`. */
 export async function causeIncident(
   scene: Scene,
   started: Application,
@@ -247,6 +247,9 @@ export async function causeIncident(
       continue;
     }
     await delay(changedMs + ASKED_AFTER_MS - Date.now());
+    // The site may have recovered, as when a rollout has replaced the stopped pod.
+    const latest = scene.visitors.since(hostOf(application), Date.now() - VERDICT_MS);
+    if (latest.length > 0 && !latest.some(isBad)) return undefined;
     const output = await scene.cluster.run(`skein why -n ${application.namespace}`);
     const { status, ms, text } = bad.at(-1)!;
     const visitors = `${bad.length} of ${visits.length} bad, such as ${status} after ${ms} ms: ${text.trim().slice(0, 40)}`;
