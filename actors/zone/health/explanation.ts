@@ -57,8 +57,8 @@ export const findingOf = (root: RootCause): Symptom => ({
 });
 
 /**
- * An undo is better than a workaround, if the cause names the changed or deleted object. It is better than an edit that is left to
- * the user, if it is one command or says what that object had before.
+ * An undo is better than a workaround, if the cause names the changed or deleted object. It is better than an edit that
+ * is left to the user, if it is one command or says what that object had before.
  */
 function isUndoBetter(
   { edit }: Remedy,

@@ -3,7 +3,6 @@
 import type { Stored } from '../../../kinds/kinds.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
-import { quantityMillis } from '../../../values/quantity.ts';
 import type { Remedy, Subject } from '../../../objects/health/finding.ts';
 import { readableChanges, type MayList } from '../../../objects/history/change-history.ts';
 import { userText, type RecordedChange } from '../../../objects/history/change.ts';
@@ -19,9 +18,17 @@ import {
   type Observations,
   type Onset,
 } from '../symptoms/symptom.ts';
+import {
+  ADDITION,
+  CONFIRMED,
+  confirmationOf,
+  fieldWeight,
+  RARELY,
+  type Clues,
+} from './change-weights.ts';
 import { closenessOf, inputsOf, namedServices, templateOf, UNRELATED } from './neighbourhood.ts';
 import type { Neighbour, Neighbourhood } from './neighbourhood.ts';
-import { durationText, namesObject, type Observation } from './observation.ts';
+import { durationText, type Observation } from './observation.ts';
 import { isRoute } from './route-changes.ts';
 import { changesTemplate, isUndoing, restores, undoRemedy } from './undo.ts';
 
@@ -37,17 +44,8 @@ const RESTART_MS = 8_000;
 /** How much further away than a Service its other clients are. */
 const SHARING_DISTANCE = 2;
 const FIELDS_LIMIT = 2;
-/** How much likelier a change is when a known cause, a log line, a limit or a dangling reference points to it. */
-const CONFIRMED = 3;
-/** The same, when a log line has only a word of the changed name, as "password" is one of DB_PASSWORD. */
-const HINTED = 1.5;
-/** The weights of changes that rarely break anything, and of those that add a setting. */
-const RARELY = 0.3;
-const ADDITION = 0.6;
-/** So many times the replicas, and so many more, can starve the machines or what the workload uses. */
-const SURGE = { factor: 10, replicas: 20, weight: 2 } as const;
 
-export interface ChangeFacts {
+export interface ChangeFacts extends Clues {
   readonly namespace: string;
   readonly neighbourhood: Neighbourhood;
   /** Of the workloads that keep logging a new line. The fault has reached them, however far they are. */
@@ -55,10 +53,6 @@ export interface ChangeFacts {
   readonly onset: Onset;
   /** Whether the onset is the present moment, because nothing tells when the fault began. */
   readonly isOngoing: boolean;
-  /** The other observations, the new log lines and the known causes. They may point to a change. */
-  readonly others: readonly Observation[];
-  readonly newLines: readonly string[];
-  readonly causes: readonly string[];
   readonly mayList: MayList;
   readonly hidesValues: boolean;
   readonly seen: Observations;
@@ -73,66 +67,6 @@ interface Candidate {
   readonly weight: number;
   readonly remedy?: Remedy | undefined;
   readonly missing?: Subject | undefined;
-}
-
-/** Fields that do not change what a running program does. */
-const BOOKKEEPING =
-  /^(labels\.|annotations\.(?!.*(ingress|skein\.dev))|restarted$|revisionHistoryLimit|progressDeadline|minReadySeconds|terminationGrace|(updateS|s)trategy\.)|\.resources\.requests\.|\.imagePullPolicy$/;
-
-function grows({ field, before, after }: FieldChange): boolean {
-  if (!/^replicas$|\.resources\.limits\.|^resources\.requests\.storage$/.test(field)) return false;
-  return (
-    before !== undefined && (after === undefined || quantityMillis(after) > quantityMillis(before))
-  );
-}
-
-function fieldWeight(kind: string, change: FieldChange): number {
-  const before = Number(change.before);
-  const after = Number(change.after);
-  if (
-    change.field === 'replicas' &&
-    after >= Math.max(SURGE.factor * before, before + SURGE.replicas)
-  )
-    return SURGE.weight;
-  const isSelected = kind === 'Pod' && change.field.startsWith('labels.');
-  const isUncordon = change.field === 'unschedulable' && change.after !== 'true';
-  if ((BOOKKEEPING.test(change.field) && !isSelected) || grows(change) || isUncordon) return RARELY;
-  const isNewVariable =
-    change.before === undefined && change.after !== undefined && change.field.includes('.env.');
-  return isNewVariable || change.field.endsWith(' added') ? ADDITION : 1;
-}
-
-/** Every cause names its workload, and a Secret or ConfigMap has keys that concern others. */
-const isPartOfCause = (change: FieldChange, owner: Subject, causes: readonly string[]): boolean =>
-  !isWorkload(owner.kind) &&
-  !['Secret', 'ConfigMap'].includes(owner.kind) &&
-  fieldWeight(owner.kind, change) > RARELY &&
-  causes.some((cause) => namesObject(cause, owner));
-
-/**
- * More than 1 if a known cause names the changed object, a new log line has the field's name or its new value, or a
- * limit that the field sets is reached.
- */
-function confirmationOf(
-  change: FieldChange,
-  owner: Subject,
-  { others, newLines, causes }: ChangeFacts,
-): number {
-  const { field, after } = change;
-  const lines = [...newLines, ...causes];
-  const name = /(?:\.env\.|^(?:key|variable|file) )(\S+)/.exec(field)?.[1];
-  const words = [name, after].filter(
-    (word) => word !== undefined && /^(?=.*[a-z]).{4,}$/i.test(word),
-  );
-  const isConfirmed =
-    isPartOfCause(change, owner, causes) ||
-    lines.some((line) => words.some((word) => line.includes(word!))) ||
-    others.some(({ about, fields }) => about && idOf(about) === idOf(owner) && fields?.test(field));
-  if (isConfirmed) return CONFIRMED;
-  const longWordsOf = (text = ''): readonly string[] =>
-    text.toLowerCase().match(/[a-z]{5,}/g) ?? [];
-  const logged = new Set(lines.flatMap((line) => longWordsOf(line)));
-  return longWordsOf(name).some((word) => logged.has(word)) ? HINTED : 1;
 }
 
 /** A variable or a command line may contain a password. */
