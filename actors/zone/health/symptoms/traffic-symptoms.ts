@@ -98,12 +98,13 @@ const isNewAbove = (shift: Shift | undefined, share: number, least: number): shi
   shift?.isNew === true && shift.share >= share && shift.bad >= least;
 
 /** Undefined while the requests succeed, and as soon as they do again. */
-function failureOf({ latest, recent }: Traffic): 'outage' | 'degraded' | undefined {
+function failureOf({ latest, recent, timeline }: Traffic): 'outage' | 'degraded' | undefined {
   const reaches = (counts: RequestCounts, share: number, limit: number): boolean =>
     counts.serverErrors >= limit && counts.serverErrors >= share * totalOf(counts);
-  // A quiet site may have had no request in the last interval.
+  // A quiet site may have had no request in the last interval. Its last requests then tell whether it has recovered.
+  const last = [...timeline, latest].findLast((counts) => totalOf(counts) > 0) ?? latest;
   const lasts = (share: number): boolean =>
-    reaches(recent, share, RECENT_ERRORS_LIMIT) && reaches(latest, share / 2, 0);
+    reaches(recent, share, RECENT_ERRORS_LIMIT) && reaches(last, share / 2, 0);
   if (reaches(latest, OUTAGE_SHARE, LATEST_ERRORS_LIMIT) || lasts(OUTAGE_SHARE)) return 'outage';
   return lasts(DEGRADED_SHARE) ? 'degraded' : undefined;
 }

@@ -16,6 +16,7 @@ function problemOf(
   latest: Counts,
   recent: Counts,
   known: readonly Problem[] = [],
+  intervals: readonly Counts[] = [],
 ): Problem | undefined {
   const service = { metadata: { namespace: 'shop', name: 'web' } } as Stored<'Service'>;
   const seen = {
@@ -24,7 +25,12 @@ function problemOf(
     trafficOf: () => ({
       latest: { ...NO_REQUESTS, ...latest },
       recent: { ...NO_REQUESTS, ...recent },
-      timeline: [],
+      timeline: intervals.map((counts, index) => ({
+        ...NO_REQUESTS,
+        ...counts,
+        startMs: 30_000 * index,
+        endMs: 30_000 * (index + 1),
+      })),
       excluded: [],
     }),
   };
@@ -57,6 +63,13 @@ describe('the traffic of a Service', () => {
     assert.equal(problemOf(answered(0, 0, 300), answered(0, 0, 3_000)), undefined);
     assert.equal(problemOf({}, {}), undefined);
     assert.equal(problemOf(answered(30, 0), answered(30, 270)), undefined);
+  });
+
+  it('is judged by its last requests when the visitors have left', () => {
+    const impactAfter = (last: Counts): string | undefined =>
+      problemOf({}, answered(30, 90), [], [answered(0, 90), last, {}])?.impact;
+    assert.equal(impactAfter(answered(30, 0)), undefined);
+    assert.equal(impactAfter(answered(0, 30)), 'outage');
   });
 
   it('has the cause and the remedy of a symptom that explains its errors', () => {
