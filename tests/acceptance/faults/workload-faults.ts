@@ -263,7 +263,14 @@ export const PLACEMENT_FAULTS: readonly Fault[] = [
   },
   {
     name: 'anti-affinity',
-    objects: [web({}, { affinity: antiAffinity }, { replicas: 2 })],
+    // Not on m3: while that is lost, the pending replica would start, and the fault would be gone.
+    objects: [
+      web(
+        {},
+        { affinity: antiAffinity, nodeSelector: { 'kubernetes.io/hostname': 'm1' } },
+        { replicas: 2 },
+      ),
+    ],
     rule: 'no-room',
     says: /anti-affinity/,
     edits: 's/replicas: 2/replicas: 1/',
