@@ -159,9 +159,9 @@ for (const [provider, profile] of Object.entries(PROFILES)) {
         const pods = await run('skein get pods -o name');
         for (const pod of pods.trim().split('\n'))
           await run(`skein exec ${pod} -- timeout 20 wget -q -O /dev/null ${LAPTOP}/Release`);
-        await run(
-          'skein expose deployment web -n hello --name open --type LoadBalancer --port 8080 --target-port 80',
-        );
+        // The tutorial's Compose project has a policy that admits only what the project publishes.
+        await run(`skein create deployment open --image nginx
+          skein expose deployment open --type LoadBalancer --port 8080 --target-port 80`);
         await eventually(
           () =>
             site().onLaptop(
