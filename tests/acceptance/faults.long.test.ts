@@ -1,6 +1,7 @@
 // The whole catalogue of faults on real containers: each in all four outputs, and then fixed by its own remedy.
 
 import assert from 'node:assert/strict';
+import { compareFindings } from '../../actors/objects/health/finding.ts';
 import { setTimeout as delay } from 'node:timers/promises';
 import { MACHINES } from '../torture/containers/shop.ts';
 import { eventually } from '../until.ts';
@@ -157,12 +158,18 @@ describe('the catalogue of faults', function () {
         ([, name]) => name,
       );
       await site().machine('m3').powerOff();
-      const [first] = await eventually(
+      const findings = await eventually(
         cluster.findings,
         ([one]) =>
           one?.status.affects.some(({ kind }) => kind === 'Ingress') === true &&
           one.status.rule === 'machine-lost',
       );
+      // A crash loop that has moved off the machine is as old as its alert, and not as its new pod.
+      assert.deepEqual(
+        findings,
+        findings.toSorted((a, b) => compareFindings(a.status, b.status)),
+      );
+      const [first] = findings;
       const namespaces = first!.status.affects.map(({ namespace }) => namespace).filter(Boolean);
       // The workload whose pod was evicted earlier still serves, and so can lose its machine.
       const down = FAULTS.filter(

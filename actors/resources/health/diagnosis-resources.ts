@@ -6,7 +6,7 @@ import { isNodeReady } from '../../kinds/core/node-status.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { diagnose, type Diagnosis } from '../../node/health/diagnosis.ts';
 import { examine, type ExaminationDependencies } from '../../node/health/examination.ts';
-import type { Finding, FindingObject } from '../../objects/health/finding.ts';
+import { compareFindings, type Finding, type FindingObject } from '../../objects/health/finding.ts';
 import { firingIn, idOf } from '../../zone/health/alert.ts';
 import { diagnoseObjects } from '../../zone/health/diagnoser.ts';
 import type { DiagnoserDependencies, DiagnosisQuery } from '../../zone/health/diagnoser.ts';
@@ -117,7 +117,7 @@ function findingObjects(
   const firing = firingIn(store.view);
   const silences = [...silencesIn(store.view, view).values()];
   const withdrawn = withdrawnNodes(view.list('Node'));
-  return listed.map((finding) => {
+  const objects = listed.map((finding) => {
     const status = findingStatusOf(finding);
     const { subject, affects } = status;
     const alerts = [subject, ...affects].flatMap((one) => firing.get(idOf(one)) ?? []);
@@ -142,6 +142,8 @@ function findingObjects(
       },
     };
   });
+  // An alert may have moved a finding's start back.
+  return objects.sort((a, b) => compareFindings(a.status, b.status));
 }
 
 const statusCell =

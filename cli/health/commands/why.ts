@@ -112,10 +112,10 @@ async function printFindings(
   }
   const isComplete = items.every(({ status }) => status.rule !== NOT_EXAMINED);
   const where = isComplete ? what : `${what}, as far as it was examined`;
-  const verdict = isWell(items)
-    ? startingText((await listStarting?.()) ?? [], where) + ((await changesText?.()) ?? '')
-    : '';
-  terminal.out([findingsText(items), verdict].filter(Boolean).join('\n'));
+  const verdict = isWell(items) ? startingText((await listStarting?.()) ?? [], where) : '';
+  // A risk does not explain a wrong answer either.
+  const changes = items.some(isFailing) ? '' : ((await changesText?.()) ?? '');
+  terminal.out([findingsText(items), verdict + changes].filter(Boolean).join('\n'));
 }
 
 /** For an object that does not fail itself: the faults of its users, which it may have caused. */
