@@ -185,7 +185,7 @@ describe('a Compose project on simulated machines', () => {
     }));
 
   it('is not called well by `why` while its pods wait for a machine', () =>
-    runOnSite({ aws: 1 }, async ({ skein, database, world }) => {
+    runOnSite({ aws: 1 }, async ({ skein, write, database, world }) => {
       await skein('deploy');
       await skein('cordon aws-p01');
       await skein('delete pods --all');
@@ -204,6 +204,13 @@ describe('a Compose project on simulated machines', () => {
         await skein('why -n shop'),
         /latest changes:\n .* changed Deployment shop\/web: replicas 1 → 2/,
       );
+      const metadata = { name: 'all', namespace: 'shop' };
+      const spec = { maxUnavailable: 0, selector: {} };
+      const budget = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec };
+      write('budget.json', JSON.stringify(budget));
+      await skein('apply -f budget.json');
+      await world.sleep(150);
+      assert.match(await skein('why -n shop'), /^risk: [^]*latest changes:\n .* replicas 1 → 2/m);
     }));
 
   it('grows a volume that has come back from the trash in a spread namespace', () =>
