@@ -37,20 +37,23 @@ interface Held {
   readonly weight: number;
 }
 
-/** A typical object has fewer fields, lists and maps than this. */
+/** A typical object has fewer fields, items, lists and maps than this. */
 const USUAL_PARTS = 500;
+/** The approximate size of each further one, when it is parsed. */
+const PART_BYTES = 40;
 
 /**
  * The cache weight of an object's JSON, in typical objects. Length alone is misleading: a list of empty lists takes
  * twenty times its length when parsed.
  */
 function weightOf(text: string): number {
-  if (text.length < 4 * USUAL_PARTS) return 1;
+  if (text.length < 2 * USUAL_PARTS) return 1;
   let parts = 0;
-  for (const mark of ':[{') {
+  for (const mark of ',[{') {
     for (let at = text.indexOf(mark); at >= 0; at = text.indexOf(mark, at + 1)) parts++;
   }
-  return Math.max(1, parts / USUAL_PARTS, text.length / (2 * PARSED_BYTES));
+  const furtherBytes = Math.max(0, parts - USUAL_PARTS) * PART_BYTES;
+  return Math.max(1 + furtherBytes / PARSED_BYTES, text.length / (2 * PARSED_BYTES));
 }
 
 export function createObjectCache(limit = PARSED_OBJECTS_LIMIT): ObjectCache {
