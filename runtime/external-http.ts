@@ -6,9 +6,9 @@ import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { isIP, type Socket } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
-import { connect as connectTls, createSecureContext, type SecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { asSkeinError, SkeinError } from './errors.ts';
-import { readHttpResponse, sendHttpRequest } from './http-client.ts';
+import { readHttpResponse, sendHttpRequest, startHttpTls } from './http-client.ts';
 import type { HttpRequest, HttpResponse } from './http-client.ts';
 import { connectionError, refusalDetails, requestedWaitMs } from './http-errors.ts';
 import { basicAuthorization, hostOf, portOf, proxyFor } from './proxy-settings.ts';
@@ -150,11 +150,11 @@ async function sendVia(
       });
     }
     const socket = await openTunnel(proxy, pinned, options);
-    const target = { socket, host: hostOf(url), servername: serverName(url) };
+    const target = { host: hostOf(url), servername: serverName(url) };
     return sendHttpRequest(url, {
       ...options,
       agent: undefined,
-      createConnection: () => connectTls({ ...target, ...secure }),
+      createConnection: () => startHttpTls(socket, { ...target, ...secure }),
     });
   }
   if (proxy === undefined) return sendHttpRequest(pinned, { agent: plainAgent, ...options });

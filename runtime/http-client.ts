@@ -2,7 +2,9 @@
 
 import { request as httpRequest, type ClientRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest, type RequestOptions } from 'node:https';
-import type { Socket } from 'node:net';
+import { Socket } from 'node:net';
+import { Duplex } from 'node:stream';
+import { connect as connectTls, type ConnectionOptions, type TLSSocket } from 'node:tls';
 import type { Clock } from './clock.ts';
 import { asSkeinError, failed, ok, SkeinError, type Result } from './errors.ts';
 
@@ -19,6 +21,17 @@ export interface HttpResponse {
   readonly status: number;
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
   readonly body: Buffer;
+}
+
+/** Starts TLS over an open connection, for an HTTP request. Closing either closes the other. */
+export function startHttpTls(plain: Duplex, options: ConnectionOptions): TLSSocket {
+  // Node 24 fails a request whose socket has unread bytes in the kernel, even if they are a quick server's handshake.
+  const socket =
+    plain instanceof Socket ? Duplex.from({ readable: plain, writable: plain }) : plain;
+  const connection = connectTls({ ...options, socket });
+  connection.on('error', () => undefined);
+  connection.once('close', () => plain.destroy());
+  return connection;
 }
 
 /** Resolves when the response headers have arrived. Follows no redirect. Options override the parts of `url`. */

@@ -31,7 +31,7 @@ export {
 export { createPace } from './pace.ts';
 export type { Pace } from './pace.ts';
 export { limitHeapGrowth } from './heap-growth.ts';
-export { readHttpResponse, sendHttpRequest, withHttpTimeout } from './http-client.ts';
+export { readHttpResponse, sendHttpRequest, startHttpTls, withHttpTimeout } from './http-client.ts';
 export type { HttpResponse } from './http-client.ts';
 export { createImmediateDispatcher } from './immediate-dispatcher.ts';
 export { int64BoundOf, toInt64, withInt64Bounds } from './int64.ts';

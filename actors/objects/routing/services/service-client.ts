@@ -2,13 +2,14 @@
 
 import type { OutgoingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { connect as connectTls, type TLSSocket } from 'node:tls';
+import type { TLSSocket } from 'node:tls';
 import {
   asSkeinError,
   failed,
   readHttpResponse,
   sendHttpRequest,
   SkeinError,
+  startHttpTls,
   trusting,
   unwrap,
   withHttpTimeout,
@@ -38,12 +39,8 @@ export const serviceHost = ({ namespace, name }: Pick<ServicePortRef, 'namespace
   `${name}.${namespace}.svc`;
 
 /** Starts TLS over an open connection. Closing either closes the other. */
-export function startTls(plain: Duplex, tls: ServiceTls): TLSSocket {
-  const connection = connectTls({ socket: plain, ...tls, ...trusting(tls.ca) });
-  connection.on('error', () => undefined);
-  connection.once('close', () => plain.destroy());
-  return connection;
-}
+export const startTls = (plain: Duplex, tls: ServiceTls): TLSSocket =>
+  startHttpTls(plain, { ...tls, ...trusting(tls.ca) });
 
 export interface ServiceRequest {
   readonly service: ServicePortRef;
