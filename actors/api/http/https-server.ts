@@ -37,7 +37,7 @@ const HANDSHAKE_TIMEOUT_MS = 10_000;
 const IDLE_TIMEOUT_MS = 120_000;
 /** A client that reads none of its waiting data for this long is disconnected. */
 const STALL_TIMEOUT_MS = 60_000;
-/** How long a client has to read the refusal of a request that cannot be parsed. */
+/** How long a client has to read the last response of a connection, while it may still be sending. */
 const LINGER_MS = 1_000;
 /** The TCP keep-alive interval, which detects idle clients that have disconnected. */
 const KEEP_ALIVE_MS = 30_000;
@@ -133,7 +133,10 @@ function limit(server: BothServer, clock: Clock): void {
   server.on('secureConnection', (socket) => {
     socket.setKeepAlive(true, KEEP_ALIVE_MS);
     socket.setNoDelay(true);
-    if (socket.alpnProtocol !== 'h2') readInTurn(socket);
+    if (socket.alpnProtocol === 'h2') return;
+    readInTurn(socket);
+    // Node calls this after the response to a request with `Connection: close`, whose body may not have been read.
+    socket.destroySoon = () => void socket.end(() => linger(socket, clock));
   });
   const refused = new WeakSet<Duplex>();
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Duplex) => {
@@ -142,9 +145,15 @@ function limit(server: BothServer, clock: Clock): void {
     if (!socket.writable) return void socket.destroy();
     refused.add(socket);
     socket.end(error.code === 'HPE_HEADER_OVERFLOW' ? headersTooLarge() : BAD_REQUEST);
-    const timer = clock.setTimer(LINGER_MS, () => socket.destroy());
-    socket.once('close', () => timer.cancel());
+    linger(socket, clock);
   });
+}
+
+/** Closing a socket with unread data resets it, and the client would lose the response. */
+function linger(socket: Duplex, clock: Clock): void {
+  if (socket.destroyed) return;
+  const timer = clock.setTimer(LINGER_MS, () => socket.destroy());
+  socket.once('close', () => timer.cancel());
 }
 
 const BAD_REQUEST = 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\n';

@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
-import { connect } from 'node:tls';
+import { finished } from 'node:stream/promises';
+import { connect, type TLSSocket } from 'node:tls';
 import { startHttpsServer } from '../../../../actors/api/http/https-server.ts';
 import type { KubernetesObject } from '../../../../actors/kinds/kinds.ts';
 import { encodeObject } from '../../../../actors/objects/store/object-codec.ts';
@@ -199,8 +200,8 @@ describe('the API over TLS', () => {
     assert.deepEqual([answer.status, answer.body], [200, 'hello\n']);
   });
 
-  it('refuses a body over 3 MiB with 413 without waiting for its end', async () => {
-    const length = String(3 * 1024 * 1024 + 1);
+  /** Sends the start of a request whose body is too large, and expects its refusal. */
+  async function startTooLarge(length: number, headers = ''): Promise<TLSSocket> {
     const socket = connect({
       host: '127.0.0.1',
       port: https.server.port,
@@ -208,11 +209,25 @@ describe('the API over TLS', () => {
       key: https.admin.key,
       cert: https.admin.certificate,
     });
+    socket.allowHalfOpen = true;
     await once(socket, 'secureConnect');
-    socket.write(`POST ${PODS} HTTP/1.1\r\nHost: x\r\nContent-Length: ${length}\r\n\r\n{`);
+    socket.write(
+      `POST ${PODS} HTTP/1.1\r\nHost: x\r\n${headers}Content-Length: ${length}\r\n\r\n{`,
+    );
     const [answer] = (await once(socket, 'data')) as [Buffer];
     assert.match(answer.toString(), /^HTTP\/1.1 413 /);
-    socket.destroy();
+    return socket;
+  }
+
+  it('refuses a body over 3 MiB with 413 without waiting for its end', async () => {
+    (await startTooLarge(3 * 1024 * 1024 + 1)).destroy();
+  });
+
+  it('lets a client that has asked to close the connection send the rest of a refused body', async () => {
+    const rest = Buffer.alloc(4 * 1024 * 1024);
+    const socket = await startTooLarge(rest.length + 1, 'Connection: close\r\n');
+    await once(socket.resume(), 'end');
+    await finished(socket.end(rest));
   });
 
   it('serves with a new certificate once it is replaced, and keeps the old when the new is broken', async () => {
