@@ -75,7 +75,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     edits: [
       ['drain-plan.js', 'move.evicted ?? []', '[...(move.evicted ?? []), ...(move.stuck ?? [])]'],
     ],
-    seed: 133,
+    seed: 159,
     isOfProject: true,
   },
   {
