@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
+import { stepsOf } from './acceptance/tutorial-page.ts';
 import { documents, topFolders, type Document } from './all-documents.ts';
 
 /** Tables cannot be wrapped, so their rows may be longer. */
@@ -102,12 +103,18 @@ describe('the documentation', () => {
   it('begins each guide with a command and its output', () => {
     const lacking = guides.filter(({ text }) => {
       const [introduction = ''] = text.split(/^## /m);
-      return !/^```(?:console|text)\n(?:[$#] .*\n)+(?!```)/m.test(introduction);
+      return !/^```(?:console|text)\n(?:\w*[$#] .*\n)+(?!```)/m.test(introduction);
     });
     assert.deepEqual(
       lacking.map(({ path }) => path),
       [],
     );
+  });
+
+  it('names the machine of each command on the pages that acceptance tests follow', () => {
+    const followed = pagesIn('docs/').filter(({ text }) => text.includes('<!-- test: '));
+    assert.notDeepEqual(followed, []);
+    for (const { path, text } of followed) assert.doesNotThrow(() => stepsOf(text), path);
   });
 
   it(`has at most ${MANUAL_WORDS_LIMIT} words in its tutorials and guides`, () => {
