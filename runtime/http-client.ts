@@ -23,12 +23,27 @@ export interface HttpResponse {
   readonly body: Buffer;
 }
 
+/** The bytes of a socket, without the handle through which Node looks at the kernel's buffer. */
+function streamOf(socket: Socket): Duplex {
+  const stream = new Duplex({
+    read: () => void socket.resume(),
+    write: (chunk: Buffer, _encoding, done) => void socket.write(chunk, done),
+  });
+  socket.allowHalfOpen = true;
+  socket.on('data', (chunk) => void (stream.push(chunk) || socket.pause()));
+  socket.on('end', () => stream.push(null));
+  socket.on('error', (error) => stream.destroy(error));
+  socket.on('close', () => void (socket.readableEnded || stream.destroy()));
+  return stream.on('finish', () => socket.end());
+}
+
 /** Starts TLS over an open connection, for an HTTP request. Closing either closes the other. */
 export function startHttpTls(plain: Duplex, options: ConnectionOptions): TLSSocket {
   // Node 24 fails a request whose socket has unread bytes in the kernel, even if they are a quick server's handshake.
-  const socket =
-    plain instanceof Socket ? Duplex.from({ readable: plain, writable: plain }) : plain;
+  const socket = plain instanceof Socket ? streamOf(plain) : plain;
   const connection = connectTls({ ...options, socket });
+  // An agent would reuse a connection that only the server has closed.
+  connection.allowHalfOpen = false;
   connection.on('error', () => undefined);
   connection.once('close', () => plain.destroy());
   return connection;
