@@ -166,14 +166,13 @@ export async function compare(
     );
   const isPartial = visited?.impact === 'degraded' && mayReadLogs(namespace);
   const limits = metrics === undefined ? [] : limitsReached(workloads, metrics);
+  const failedPaths = isPartial
+    ? failures.flatMap(({ path, beganMs }) => (beganMs >= onset!.earliestMs ? path : []))
+    : [];
   const others = [
     // Beside a stopped replica, the others differ only by the work that they took over.
-    ...(limits.some(({ isCause }) => isCause) ? [] : replicaDifference(replicas)),
-    ...(isPartial
-      ? pathDifference(
-          failures.flatMap(({ path, beganMs }) => (beganMs >= onset!.earliestMs ? path : [])),
-        )
-      : []),
+    ...(limits.some(({ isCause }) => isCause) ? [] : replicaDifference(replicas, failedPaths)),
+    ...pathDifference(failedPaths),
     ...limits,
     ...logs.flatMap(({ workload, sample, changes }) =>
       logObservations(workload, sample, changes, closenessOf(workload.distance)),

@@ -96,7 +96,12 @@ const GROUPINGS: readonly {
   },
 ];
 
-export function replicaDifference(replicas: readonly Replica[]): readonly Observation[] {
+export function replicaDifference(
+  replicas: readonly Replica[],
+  failedPaths: readonly string[] = [],
+): readonly Observation[] {
+  // Round robin can send every request of a periodic client for one path to the same replica.
+  const mayBeOfPath = new Set(failedPaths).size === 1 && pathDifference(failedPaths).length > 0;
   const alone = (replica: Replica, others: readonly Replica[]): boolean =>
     requestsOf([replica]) < REQUESTS_LIMIT || contrast([replica], others) !== undefined;
   for (const { keyOf, least, observe } of GROUPINGS) {
@@ -104,8 +109,9 @@ export function replicaDifference(replicas: readonly Replica[]): readonly Observ
       const others = replicas.filter((replica) => keyOf(replica) !== key);
       const how = some.length >= least ? contrast(some, others) : undefined;
       // One bad pod does not make its version or its machine bad.
-      if (how !== undefined && some.every((replica) => alone(replica, others)))
-        return [{ ...observe(some[0]!, how), score: 0.95, about: some[0]!.workload }];
+      if (how === undefined || !some.every((replica) => alone(replica, others))) continue;
+      const found = { ...observe(some[0]!, how), score: 0.95, about: some[0]!.workload };
+      return [mayBeOfPath ? { ...found, rulesOutChanges: false } : found];
     }
   }
   return [];

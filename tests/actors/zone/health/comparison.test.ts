@@ -525,27 +525,36 @@ describe('the comparison of before and after', () => {
     assert.match(refused!, /^degraded: .* answers 100 % of its requests with 4xx/);
   });
 
+  const ONE_BAD_REPLICA: Story = {
+    requests: { '2xx': [3, 2], '5xx': [0, 1] },
+    counters: (all) =>
+      all.flatMap((pod, index) => [
+        [
+          { __name__: 'skein_ingress_pod_responses_total', service: 'web', target_pod: pod },
+          [1, 1],
+        ],
+        [
+          { __name__: 'skein_ingress_pod_errors_total', service: 'web', target_pod: pod },
+          [0, index === 2 ? 1 : 0],
+        ],
+      ]),
+    changes: [[-10, changed('web', 'main.env.COLOUR', 'red', 'blue')]],
+  };
+
   it('names the replica that differs, and offers no undo that it rules out', async () => {
-    const lines = await linesOf({
-      requests: { '2xx': [3, 2], '5xx': [0, 1] },
-      counters: (all) =>
-        all.flatMap((pod, index) => [
-          [
-            { __name__: 'skein_ingress_pod_responses_total', service: 'web', target_pod: pod },
-            [1, 1],
-          ],
-          [
-            { __name__: 'skein_ingress_pod_errors_total', service: 'web', target_pod: pod },
-            [0, index === 2 ? 1 : 0],
-          ],
-        ]),
-      changes: [[-10, changed('web', 'main.env.COLOUR', 'red', 'blue')]],
-    });
+    const lines = await linesOf(ONE_BAD_REPLICA);
     assert.match(
       lines[1]!,
       new RegExp(`^Pod ${pods[2]} on \\w+ fails 100 % of its requests, and the others 0 %$`),
     );
     assert.equal(lines.at(-1), 'Replace that pod');
+  });
+
+  it('still names the change if that replica may only be the one that gets the failing path', async () => {
+    const lines = await linesOf({ ...ONE_BAD_REPLICA, failedPath: '/checkout/' });
+    assert.match(lines[1]!, /COLOUR/);
+    assert.match(lines[2]!, /^Pod .* fails 100 % of its requests/);
+    assert.match(lines.at(-1)!, /^Undo that change/);
   });
 
   it('blames no replica for failing later than the others', () => {
