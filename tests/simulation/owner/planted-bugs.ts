@@ -88,7 +88,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
         ".find((pod) => isMoveHolder(pod) || (maintenance.spec.type === 'leave' && isOfMachine(pod)))",
       ],
     ],
-    seed: 15,
+    seed: 32,
     isOfProject: true,
   },
   {
