@@ -12,6 +12,7 @@ export function ownDepartureLoop(
   store: Pick<Store, 'view' | 'watch' | 'barrier' | 'transact'>,
   self: string,
   callAs: (user: Maintenance['user']) => CallApi,
+  isCoordinatingHold: () => boolean,
 ): LoopDefinition {
   const openRequest = (): ReturnType<typeof departureRecord.read> => {
     const request = departureRecord.read(store.view);
@@ -22,6 +23,7 @@ export function ownDepartureLoop(
     watch: ({ wake }) => [departureRecord.watch(store, wake)],
     step: async () => {
       if (hasLeft || openRequest() === undefined) return undefined;
+      if (isCoordinatingHold()) return RETRY_MS;
       // A peer that was off may still see a request that has ended.
       if (!(await store.barrier(BARRIER_TIMEOUT_MS)).ok) return RETRY_MS;
       const request = openRequest();

@@ -8,6 +8,7 @@ import type { MachineMaintenance } from './machine-maintenance.ts';
 
 const BARRIER_TIMEOUT_MS = 5_000;
 const RETRY_MS = 2_000;
+const HOLD_INHIBITOR = 'Skein (requests wait for a new pod)';
 
 export interface OwnRebootDependencies {
   readonly store: Pick<Store, 'view' | 'watch' | 'barrier' | 'transact'>;
@@ -18,6 +19,7 @@ export interface OwnRebootDependencies {
   >;
   /** Checked last, since a kernel may have been installed during the drain. */
   readonly kernelRefusal: () => string | undefined;
+  readonly isCoordinatingHold: () => boolean;
 }
 
 export function ownRebootLoop({
@@ -25,6 +27,7 @@ export function ownRebootLoop({
   mesh,
   machine,
   kernelRefusal,
+  isCoordinatingHold,
 }: OwnRebootDependencies): LoopDefinition {
   const revisionOfRequest = (): number | undefined => store.view.get(rebootRecord.key)?.modRevision;
   const openRequest = (): ReturnType<typeof rebootRecord.read> => {
@@ -42,7 +45,7 @@ export function ownRebootLoop({
     watch: ({ wake }) => [rebootRecord.watch(store, wake)],
     step: async ({ log, clock }) => {
       if (openRequest() === undefined) return undefined;
-      const inhibitor = await machine.shutdownInhibitor();
+      const inhibitor = isCoordinatingHold() ? HOLD_INHIBITOR : await machine.shutdownInhibitor();
       // A peer that was stopped may still see a request that has been withdrawn.
       if (!(await store.barrier(BARRIER_TIMEOUT_MS)).ok) return RETRY_MS;
       const request = openRequest();

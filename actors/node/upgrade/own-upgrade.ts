@@ -36,6 +36,7 @@ export interface OwnUpgradeDependencies {
   readonly store: Pick<Store, 'view' | 'watch' | 'barrier'>;
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'setFacts' | 'openStream' | 'handleStream'>;
   readonly machine: MachineMaintenance;
+  readonly isCoordinatingHold: () => boolean;
   readonly clock: Clock;
 }
 
@@ -184,6 +185,7 @@ export function ownUpgradeLoop(deps: OwnUpgradeDependencies): LoopDefinition {
       // A peer that was off may still see a turn that has ended.
       if (!(await store.barrier(BARRIER_TIMEOUT_MS)).ok) return RETRY_MS;
       if (!isTurn(plan.id)) return undefined;
+      if (deps.isCoordinatingHold()) return INSTALL_INTERVAL_MS;
       await publish({ state: 'installing' });
       const started = await machine.install(plan.id, release!);
       if (!started.ok) refused = { id: plan.id, why: started.error.message };

@@ -36,6 +36,8 @@ export interface RequestHolds
   extends Pick<HoldTable, 'entries'>, Pick<ServedProxy, 'attach' | 'show'> {
   /** For a deleted pod of this node: see `ContainersArgs.drain`. */
   readonly drain: (pod: Pod) => Promise<boolean> | undefined;
+  /** Whether this peer coordinates a hold. Planned work must not stop it then: nobody would restart the clients. */
+  readonly isCoordinating: () => boolean;
   readonly send: Broadcast['toAllZones'];
   /** Undefined for an invalid request, or one about a namespace that the zone does not share. */
   readonly answerZone: (zone: string, request: unknown) => Promise<HoldResponses | undefined>;
@@ -68,13 +70,17 @@ export function openRequestHolds(node: string, ports: PeerPorts, parts: PeerPart
   };
   const logFailure = (error: unknown): void =>
     log.warn('failed to hold requests', { why: asSkeinError(error).message });
+  const coordinated = new Set<Promise<unknown>>();
 
   /** Resolves with whether Services no longer route to the pod, or requests wait for its successor. */
   async function stop(pod: Pod, stopping: StoppingPod): Promise<boolean> {
     const plan = planStop(sources, pod, stopping);
     if (plan === undefined) return false;
-    const { released } = await coordinateStop(coordinator, pod, plan);
-    released.catch(logFailure);
+    const mayStop = coordinateStop(coordinator, pod, plan);
+    const ended = mayStop.then(({ released }) => released).catch(logFailure);
+    if (plan.type === 'hold') coordinated.add(ended);
+    void ended.then(() => coordinated.delete(ended));
+    await mayStop;
     return true;
   }
 
@@ -111,6 +117,7 @@ export function openRequestHolds(node: string, ports: PeerPorts, parts: PeerPart
     entries: table.entries,
     attach: proxy.attach,
     show: proxy.show,
+    isCoordinating: () => coordinated.size > 0,
     send: broadcast.toAllZones,
     drain: (pod) => {
       const { namespace, uid } = pod.metadata;

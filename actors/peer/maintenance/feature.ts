@@ -30,7 +30,7 @@ export const maintenanceFeature: Feature = {
     }),
   ],
   recordRules: ({ authorization }) => maintenanceRecordRules(authorization),
-  start: ({ parts: { store, mesh, system }, ports: { clock, random }, authorization }) => ({
+  start: ({ parts: { store, mesh, system }, ports: { clock, random }, authorization, holds }) => ({
     resources: [
       maintenances({ store, authorization, peerNamed: peerNamedIn(store.view), clock, random }),
       operations(store.view),
@@ -39,7 +39,7 @@ export const maintenanceFeature: Feature = {
       void spawnLoop(
         system.spawn,
         'own-departure',
-        ownDepartureLoop(store, mesh.self, (user) => callOwnApi(api, user)),
+        ownDepartureLoop(store, mesh.self, (user) => callOwnApi(api, user), holds.isCoordinating),
       ),
   }),
 };

@@ -13,10 +13,10 @@ import { maintenanceRules, rolloutDuty } from '../../zone/upgrade/rollout-duty.t
 import type { Feature, RunningPeer, StartedFeature } from '../feature.ts';
 
 function startMaintenance(
-  { options, parts, ports: { clock, random }, authorization }: RunningPeer,
+  { options, parts, ports: { clock, random }, authorization, holds }: RunningPeer,
   machine: MachineMaintenance,
 ): StartedFeature {
-  const deps = { ...parts, machine, clock };
+  const deps = { ...parts, machine, clock, isCoordinatingHold: holds.isCoordinating };
   const { blobs } = machine;
   const risks = { node: options.name, view: parts.objects.view, machine };
   spawnLoop(parts.system.spawn, 'boot-fact', bootFactLoop(parts.mesh, risks));

@@ -95,14 +95,14 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: 'rollback-is-lost',
     says: 'a repeated deployment takes the broken version for the previous one',
     edits: [['failed-rollout.js', 'recorded.find(', '[].find(']],
-    seed: 92,
+    seed: 93,
     isOfProject: true,
   },
   {
     name: 'outage-blocks-deployment',
     says: 'nothing can be deployed while a zone is down',
     edits: [['deploy/protection.js', 'survival.storedGoal === survive &&', 'false &&']],
-    seed: 31,
+    seed: 57,
     isOfProject: true,
   },
 ];

@@ -3,13 +3,15 @@
 import assert from 'node:assert/strict';
 import { MOUNT_PATH, NAMESPACE } from '../applications.ts';
 import { watchServices } from '../project/simulated-services.ts';
+import { writeArchive } from '../project/simulated-site.ts';
+import { archiveOf, LATER_RELEASES } from '../project/site.ts';
 import type { SimulatedProxy } from './simulated-proxy.ts';
 import { runOnSite, type Site } from './site.ts';
 
 const TICK_SECONDS = 0.1;
 const LIMIT_SECONDS = 30;
 
-const project = (version: number, db: object = {}): string =>
+const project = (version: number, db: object = {}, web: object = {}): string =>
   JSON.stringify({
     name: NAMESPACE,
     services: {
@@ -27,6 +29,7 @@ const project = (version: number, db: object = {}): string =>
         healthcheck: { test: ['CMD', 'warm-up', '2000'], start_period: '1m' },
         depends_on: { db: { condition: 'service_healthy', restart: true } },
         'x-skein': { host: 'shop.test', port: 80, tls: false },
+        ...web,
       },
     },
     volumes: { data: { 'x-skein': { size: '1Gi' } } },
@@ -149,6 +152,41 @@ describe('holds on simulated machines', () => {
 
       assert.equal((await shop.visit(() => skein('compose stop db'))).longestHoldSeconds, 0);
     }));
+
+  it('delay the reboot, upgrade and removal of their coordinator', async () => {
+    const release = LATER_RELEASES[0];
+    const cases: readonly (readonly [size: number, command: string])[] = [
+      [1, 'machines reboot DB'],
+      [1, `upgrade apply ${archiveOf(release)}`],
+      [3, 'machines remove DB --yes'],
+    ];
+    const healthcheck = { test: ['CMD', 'warm-up', '15000'], start_period: '1m' };
+    for (const [size, command] of cases)
+      await runOnSite({ aws: size }, async (site) => {
+        const { skein, write, home, database, world, member, machines } = site;
+        const shop = await deployShop(site);
+        write('compose.yaml', project(0, {}, { healthcheck }));
+        await skein('deploy');
+        writeArchive(home, release);
+        const coordinator = member(database.machine());
+        const { life } = coordinator;
+        // A removal stops the database itself.
+        if (size === 1) {
+          await skein('rollout restart deployment/db -n shop');
+          assert.ok(await world.waitFor(shop.isHolding, 10, TICK_SECONDS));
+        }
+        const working = skein(command.replace('DB', coordinator.name));
+        let wasHolding = false;
+        const hasStopped = (): boolean => {
+          if (coordinator.life !== life || machines.of(coordinator).reboots > 0) return true;
+          wasHolding = shop.isHolding();
+          return false;
+        };
+        assert.ok(await world.waitFor(hasStopped, 120, TICK_SECONDS), command);
+        assert.ok(!wasHolding, command);
+        await working;
+      });
+  });
 
   it('end within their limit, whenever their coordinator dies, and are not delayed by a silent proxy', () =>
     runOnSite({ aws: 3 }, async (site) => {

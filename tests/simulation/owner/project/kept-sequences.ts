@@ -46,4 +46,6 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
   'an upgrade whose release is on a machine that is off blocks no drain':
     '1 project: add aws 4; wait 40; upgrade kill=3; wait 0.1; off first 1500; wait 40; drain last',
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
+  'a reboot waits for the hold of the database that has left the machine':
+    '93 project agent budget declared routed: add aws 2; protect machine; schedule; wait 20; upgrade crashing kill=3; again; wait 15; add aws 1; wait 15; reboot all',
 };

@@ -37,7 +37,7 @@ import type { ProjectSite, ReleaseName, SiteMachine } from './site.ts';
 
 const AUTHORITY_LIFETIME_MS = 10 * 365 * 86_400_000;
 
-function writeArchive(home: string, release: ReleaseName): void {
+export function writeArchive(home: string, release: ReleaseName): void {
   const folder = 'skein-0.1.0';
   mkdirSync(join(home, folder), { recursive: true });
   writeFileSync(join(home, folder, 'skein'), executableOf(release));
