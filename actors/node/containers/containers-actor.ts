@@ -57,7 +57,11 @@ import {
   staticsRead,
 } from './containers-statics.ts';
 import { findPods, podUidOf, withChange, type DriverChange } from './found-pods.ts';
-import { admissionFailure, predatesAdoption } from './containers-adoption.ts';
+import {
+  admissionFailure,
+  hasRunningPredecessor,
+  predatesAdoption,
+} from './containers-adoption.ts';
 import { podActor } from './pod/pod-actor.ts';
 import { initialLifecycle, type FoundPod } from './pod/pod-adoption.ts';
 import { isServing, type PodLifecycle } from './pod/pod-state.ts';
@@ -295,13 +299,12 @@ function adopt(
   // This peer has released the pod, and only a finalizer still keeps it.
   const record = state.store.view.get(allocationKey(state.nodeName));
   if (found === undefined && isHeldByFinalizer(pod) && !hasAllocation(record, uid)) return;
-  const refusal = found === undefined && !isEnding ? admissionFailure(state, pod) : undefined;
-  if (refusal !== undefined) {
-    if (!hasWaited) {
-      return ctx.after(`room ${uid}`, CAPACITY_WAIT_MS, { type: 'room-awaited', uid });
-    }
+  const isNew = found === undefined && !isEnding;
+  const refusal = isNew ? admissionFailure(state, pod) : undefined;
+  if ((refusal !== undefined && !hasWaited) || (isNew && hasRunningPredecessor(state, pod)))
+    return ctx.after(`room ${uid}`, CAPACITY_WAIT_MS, { type: 'room-awaited', uid });
+  if (refusal !== undefined)
     queueEvent(state, uid, { type: 'Warning', container: '', ...refusal }, ctx);
-  }
   state.found.delete(uid);
   const given = found === undefined ? desiredResources(pod) : resourcesFromStatus(pod);
   const ref = ctx.spawn(`${POD_PREFIX}${uid}`, podActor, {

@@ -1,10 +1,11 @@
-// Checks around the adoption of a pod by the containers actor: whether it fits, and which of its changes are outdated.
+// Checks around the adoption of a pod by the containers actor: whether it may start, and which changes are outdated.
 
 import type { Stored } from '../../kinds/kinds.ts';
 import { isStaticUid } from '../../kinds/pod/mirror-pod.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import { allocationKey, hasAllocation } from '../../objects/scheduling/allocation.ts';
-import type { ContainersState } from './containers-state.ts';
+import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
+import { hasEnded, isHere, type ContainersState } from './containers-state.ts';
 import { refusalOf } from './pod-admission.ts';
 import type { Ending } from './pod/pod-state.ts';
 
@@ -18,12 +19,38 @@ export function admissionFailure(state: ContainersState, pod: Stored<'Pod'>): En
       const known = other.metadata.uid;
       const isHolding =
         found.has(known) || pods.get(known)?.lifecycle.ending?.failure === undefined;
-      const isHere = found.has(known) || pods.has(known);
-      return known !== uid && isHere && isHolding && !isPodTerminal(other);
+      const isKnown = found.has(known) || pods.has(known);
+      return known !== uid && isKnown && isHolding && !isPodTerminal(other);
     });
   const node = objects.view.get('Node', '', nodeName);
   const isPromised = hasAllocation(store.view.get(allocationKey(nodeName)), uid);
   return refusalOf({ pod, others, node, isPromised });
+}
+
+/**
+ * Whether a pod that the zone has removed may still run here on one of this pod's claims. That happens after a deletion
+ * by force, or while this peer was away. The claims of an orphan are unknown, so its namespace counts.
+ */
+export function hasRunningPredecessor(state: ContainersState, pod: Stored<'Pod'>): boolean {
+  const claims = claimNamesOf(pod);
+  if (claims.length === 0) return false;
+  const isRemoved = (uid: string, namespace: string | undefined): boolean =>
+    namespace === pod.metadata.namespace &&
+    !isStaticUid(uid) &&
+    !isHere(state, state.objects.view.getByUid('Pod', uid), uid);
+  return (
+    [...state.pods].some(
+      ([uid, entry]) =>
+        isRemoved(uid, entry.namespace) &&
+        !hasEnded(entry) &&
+        claimNamesOf(entry.adopted).some((claim) => claims.includes(claim)),
+    ) ||
+    [...state.found].some(
+      ([uid, { sandbox, containers }]) =>
+        isRemoved(uid, sandbox?.config.namespace) &&
+        containers.some((container) => container.state === 'running'),
+    )
+  );
 }
 
 /**

@@ -52,7 +52,7 @@ export type ContainersMessage =
   | { readonly type: 'pod-changed'; readonly change: ObjectChange }
   /** An object that pods may need to start was created or changed. */
   | { readonly type: 'awaited-changed'; readonly change: ObjectChange }
-  /** The wait for resources is over: the pod that used them may have ended. */
+  /** The wait for resources or claims is over: the pod that used them may have ended. */
   | { readonly type: 'room-awaited'; readonly uid: string }
   | { readonly type: 'container-changed'; readonly status: ContainerStatus }
   | { readonly type: 'sandbox-lost'; readonly sandbox: PodSandbox }

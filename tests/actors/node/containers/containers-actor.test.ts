@@ -364,6 +364,30 @@ describe('the containers actor', () => {
     assert.equal(world.host.heldAddresses(), 1);
   });
 
+  for (const isPeerAway of [false, true])
+    it(`starts a pod only after a removed one with its claim has ended${isPeerAway ? ', also after a restart' : ''}`, async () => {
+      world.volumes = {
+        prepare: async () => ok(undefined),
+        mountsOf: async () => ok([]),
+        usage: async () => ok([]),
+        pods: async () => ok([]),
+        release: async () => ok(undefined),
+      };
+      const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
+      world.boot();
+      await world.bind('old', { command: ['simulate', 'stubborn'], volumes });
+      assert.ok(await world.until(() => isRunning(world.pod('old'))));
+      if (isPeerAway) world.crash();
+      await world.remove('old');
+      await world.bind('new', { volumes });
+      if (isPeerAway) world.boot();
+      const hasStarted = (): boolean => {
+        assert.ok(world.host.running().length <= 1, 'both pods run');
+        return isRunning(world.pod('new'));
+      };
+      assert.ok(await world.until(hasStarted));
+    });
+
   it('detaches volumes of pods that are no longer in the store, even if their driver starts later', async () => {
     const left = new Set(['forgotten']);
     let isDriverThere = false;

@@ -48,4 +48,6 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
   'protect waits for machines that have just joined': '8 project: add aws 2; protect machine',
   'a reboot waits for the hold of the database that has left the machine':
     '93 project agent budget declared routed: add aws 2; protect machine; schedule; wait 20; upgrade crashing kill=3; again; wait 15; add aws 1; wait 15; reboot all',
+  'a database that was replaced while its peer was away ends before its successor starts':
+    '500042 project routed: add aws 1; wait 20; reboot second; wait 15; deploy web; wait 1; reboot web; stop-peer first 20; wait 15; look; deploy db',
 };
