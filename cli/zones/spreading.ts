@@ -106,13 +106,16 @@ async function bindAdministrators(
 function awaitAgreement(
   { client, terminal }: OperationContext,
   placed: Placement,
+  { adopts = false }: SpreadOptions,
 ): Promise<Placement | undefined> {
+  // A conflict is reported until the other zone has replaced its objects.
+  const transient = adopts ? [...TRANSIENT_REASONS, 'Conflict'] : TRANSIENT_REASONS;
   const { namespace, generation = 0 } = placed.metadata;
   const isAnswered = ({
     status: { observedGeneration = 0, conditions = [] } = {},
   }: Placement): boolean =>
     observedGeneration >= generation &&
-    !conditions.some(({ reason }) => TRANSIENT_REASONS.includes(reason));
+    !conditions.some(({ reason }) => transient.includes(reason));
   return waitFor(
     client,
     terminal.interrupted,
@@ -249,7 +252,7 @@ export async function spreadNamespace(
     return outcome(
       'there is only one zone; other zones get the namespace as soon as they are federated',
     );
-  const placement = await awaitAgreement(context, placed);
+  const placement = await awaitAgreement(context, placed, options);
   if (placement === undefined) {
     if (!isLeaving) throw refused(`The Placement of ${namespace} was deleted meanwhile.`);
     return outcome(`zone ${here} has left the namespace; use --zone ${home} to reach it`);

@@ -251,4 +251,10 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       'a former home zone keeps a Placement when it leaves, and then cannot join the spread again',
   },
+  {
+    sequence:
+      '1 files pg: delete pg; isolate aws-p01 120; wait 15; erase files @aws; wait stop; apply files @aws; wait end+15; apply pg @office',
+    found:
+      'a claim that an isolated home zone creates again is a conflict, whose remedy keeps the data',
+  },
 ];

@@ -110,6 +110,15 @@ async function acceptEmptyClaims({
   }
 }
 
+/** Two zones may each have a claim of one name after a partition. The remedy must lose no data. */
+async function resolveConflicts({ world, laptop, chooseZone }: Owner): Promise<void> {
+  const zone = await chooseZone();
+  const remedy = `spread ${NAMESPACE} --adopt`;
+  if (!(await laptop.run(zone, 'doctor')).output.includes(remedy)) return;
+  const { output } = await laptop.run(zone, remedy);
+  if (output.includes(remedy)) world.fail('down', `the remedy has left a conflict: ${output}`);
+}
+
 async function undoOwnChanges(owner: Owner): Promise<void> {
   const { undoSteps, retiredZones } = owner;
   for (const text of [...undoSteps].sort()) {
@@ -126,6 +135,7 @@ async function expectRunning(owner: Owner, when: string): Promise<void> {
     await undoOwnChanges(owner);
     if (await world.waitFor(() => allWrite(owner), ROUND_SECONDS)) return;
     await acceptEmptyClaims(owner);
+    await resolveConflicts(owner);
   }
   // These commands explain the failure in the transcript.
   for (const zone of ZONES)
