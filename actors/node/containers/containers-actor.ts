@@ -6,8 +6,6 @@
 //   object removed, or bound to another node --> containers ended --> directory removed
 
 import { unreachable, type Actor, type Result } from '../../../runtime/index.ts';
-import { allocationKey, hasAllocation } from '../../objects/scheduling/allocation.ts';
-import { isHeldByFinalizer } from '../../objects/finalizers.ts';
 import { CLUSTER_DOMAIN } from '../../objects/routing/cluster-addresses.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { ObjectChange } from '../../objects/objects.ts';
@@ -60,6 +58,7 @@ import { findPods, podUidOf, withChange, type DriverChange } from './found-pods.
 import {
   admissionFailure,
   hasRunningPredecessor,
+  isPassedOver,
   predatesAdoption,
 } from './containers-adoption.ts';
 import { podActor } from './pod/pod-actor.ts';
@@ -290,15 +289,8 @@ function adopt(
 ): void {
   const uid = pod.metadata.uid;
   const found = state.found.get(uid);
-  const isOver = pod.status?.phase === 'Succeeded' || pod.status?.phase === 'Failed';
+  if (found === undefined && isPassedOver(state, pod)) return;
   const isEnding = pod.metadata.deletionTimestamp !== undefined;
-  // The pod has finished on this peer before, and its remains were lost or removed, so it does not run again.
-  if (isOver && found === undefined && !isEnding) return;
-  // A new pod waits for the boot, unless the zone replaces it before.
-  if (state.shutdown !== undefined && found === undefined && !isEnding) return;
-  // This peer has released the pod, and only a finalizer still keeps it.
-  const record = state.store.view.get(allocationKey(state.nodeName));
-  if (found === undefined && isHeldByFinalizer(pod) && !hasAllocation(record, uid)) return;
   const isNew = found === undefined && !isEnding;
   const refusal = isNew ? admissionFailure(state, pod) : undefined;
   if ((refusal !== undefined && !hasWaited) || (isNew && hasRunningPredecessor(state, pod)))

@@ -3,11 +3,22 @@
 import type { Stored } from '../../kinds/kinds.ts';
 import { isStaticUid } from '../../kinds/pod/mirror-pod.ts';
 import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
+import { isHeldByFinalizer } from '../../objects/finalizers.ts';
 import { allocationKey, hasAllocation } from '../../objects/scheduling/allocation.ts';
 import { claimNamesOf } from '../../objects/storage/volume-claims.ts';
 import { hasEnded, isHere, type ContainersState } from './containers-state.ts';
 import { refusalOf } from './pod-admission.ts';
 import type { Ending } from './pod/pod-state.ts';
+
+/** Whether a pod of which this machine has nothing needs no actor. */
+export function isPassedOver(state: ContainersState, pod: Stored<'Pod'>): boolean {
+  const { uid, deletionTimestamp } = pod.metadata;
+  // A pod that has finished here does not run again. A new one waits for the boot, unless the zone replaces it before.
+  if (deletionTimestamp === undefined) return isPodTerminal(pod) || state.shutdown !== undefined;
+  // This peer has released the pod, and only a finalizer still keeps it.
+  const record = state.store.view.get(allocationKey(state.nodeName));
+  return isHeldByFinalizer(pod) && !hasAllocation(record, uid);
+}
 
 /** Node admission: why a new pod cannot run beside the pods already on this node. Static pods always run. */
 export function admissionFailure(state: ContainersState, pod: Stored<'Pod'>): Ending['failure'] {
