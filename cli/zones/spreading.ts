@@ -24,6 +24,8 @@ const PREFERENCE_TEXTS: Readonly<Record<string, string>> = {
 
 type Placement = Stored<'Placement'>;
 
+const isConflict = ({ reason }: { readonly reason: string }): boolean => reason === 'Conflict';
+
 export interface SpreadOptions {
   readonly namespace: string;
   /** Default: the present zones if a setting is given, and otherwise all zones. */
@@ -108,14 +110,14 @@ function awaitAgreement(
   placed: Placement,
   { adopts = false }: SpreadOptions,
 ): Promise<Placement | undefined> {
-  // A conflict is reported until the other zone has replaced its objects.
-  const transient = adopts ? [...TRANSIENT_REASONS, 'Conflict'] : TRANSIENT_REASONS;
   const { namespace, generation = 0 } = placed.metadata;
   const isAnswered = ({
     status: { observedGeneration = 0, conditions = [] } = {},
   }: Placement): boolean =>
     observedGeneration >= generation &&
-    !conditions.some(({ reason }) => transient.includes(reason));
+    !conditions.some(({ reason }) => TRANSIENT_REASONS.includes(reason)) &&
+    // A conflict is reported until the other zone has replaced its objects.
+    !(adopts && conditions.some(isConflict));
   return waitFor(
     client,
     terminal.interrupted,
@@ -257,6 +259,10 @@ export async function spreadNamespace(
     if (!isLeaving) throw refused(`The Placement of ${namespace} was deleted meanwhile.`);
     return outcome(`zone ${here} has left the namespace; use --zone ${home} to reach it`);
   }
+  if (options.adopts === true && placement.status?.conditions?.some(isConflict) === true)
+    throw refused(
+      `The Placement of ${namespace} was changed, but a zone still has its own objects after ${AGREEMENT_TIMEOUT_MS / 1_000} s. It replaces them once it reaches the home zone. Check \`skein zones\`, and repeat this command.`,
+    );
   const hasMirrors = all.some(
     ({ metadata, spec }) => others.includes(metadata.name) && spec.witness !== true,
   );
