@@ -95,7 +95,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: 'rollback-is-lost',
     says: 'a repeated deployment takes the broken version for the previous one',
     edits: [['failed-rollout.js', 'recorded.find(', '[].find(']],
-    seed: 93,
+    seed: 74,
     isOfProject: true,
   },
   {
