@@ -106,11 +106,11 @@ describe('a storage driver at a real peer', function () {
       await zone.at('one').json({ method: 'PUT', path: `${path}/status`, body });
     }, /^$/);
     const file = join(directory, 'store', 'volume-1', 'file');
+    // The shell creates the file before it writes to it.
     await eventually(
-      () => Promise.resolve(existsSync(file)),
-      (isThere) => isThere,
+      () => Promise.resolve(existsSync(file) ? readFileSync(file, 'utf8') : ''),
+      (text) => text === 'kept\n',
     );
-    assert.equal(readFileSync(file, 'utf8'), 'kept\n');
     const pod = await get<Pod>(`${CORE}/pods/writer`);
     assert.equal(pod.metadata?.annotations?.['skein.dev/single-writer'], 'true');
 
