@@ -2,12 +2,21 @@
 // kept between pods.
 
 import assert from 'node:assert/strict';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
+import {
+  mayMount,
+  mountMemory,
+  unmountBelow,
+} from '../../actors/node/containers/volumes/disk/mount-table.ts';
+import { openVolumeDirectory } from '../../actors/peer/host/adapters/storage-adapters.ts';
 import type { ApiList } from '../../cli/client/watch.ts';
 import { createSmallZone, insist, type SmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
 
 const core = '/api/v1/namespaces/default';
+const CLAIMS_DISK_BYTES = 64 << 20;
 
 const follower = (name: string, script: string) => ({
   apiVersion: 'v1',
@@ -38,12 +47,21 @@ const follower = (name: string, script: string) => ({
 
 describe('volumes at a real peer', function () {
   let zone: SmallZone;
+  let claims: string | undefined;
 
   before(async () => {
     zone = createSmallZone();
     await zone.start('one');
+    if (!mayMount()) return;
+    // The trash is emptied on a disk that is four fifths full, as this machine's may be.
+    claims = join(openVolumeDirectory((await zone.status('one')).peer), 'claims');
+    mkdirSync(claims, { recursive: true });
+    await mountMemory(claims, CLAIMS_DISK_BYTES);
   });
-  after(() => zone.end());
+  after(async () => {
+    if (claims !== undefined) await unmountBelow(claims);
+    await zone.end();
+  });
 
   const apply = (object: object): Promise<unknown> =>
     insist(() => zone.skein('one', ['apply', '-f', '-'], JSON.stringify(object)));
