@@ -113,7 +113,9 @@ describe('the cri driver with a failing engine', function () {
         // A peer that starts now cannot take over.
         if (isPeerDown) await assert.rejects(harness.crashPeer());
         process.kill(shell, 'SIGUSR1');
+        // An engine that returns reads beside the relay for a moment, so both pipes must be empty by then.
         await harness.until(async () => output('stdout').endsWith('last\n'));
+        await harness.until(async () => output('stderr').endsWith(`\n${count}\n`));
       } finally {
         await machine.engine[ends]();
       }
