@@ -7,9 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
+import { call } from '../../actors/node/containers/cri/small-cri-call.ts';
 import { missingPackages } from '../debian-packages.ts';
 import { HANG_MS } from '../timeouts.ts';
 import { skipBecause } from '../skip-because.ts';
+import { until } from '../until.ts';
 import { places, writeEngineConfig } from './engine-config.ts';
 import { machineOf } from './given-engine.ts';
 import { createRegistry } from './image-registry.ts';
@@ -130,15 +132,18 @@ async function start(network: MachineNetwork): Promise<Machine> {
     readyLine: 'containerd successfully booted',
     logFile: join(directory, 'engine.log'),
   });
+  const socket = join(directory, places.socket);
   const end = (): Promise<void> => endMachine(directory);
   try {
     await Promise.all([registry.start(), engine.start()]);
+    // containerd reports that it has booted before its CRI plugin accepts calls.
+    await until('the CRI plugin responds', () => call(socket, 'Status', [], HANG_MS));
   } catch (error) {
     await end();
     throw error;
   }
   return {
-    socket: join(directory, places.socket),
+    socket,
     directory,
     inside,
     address: network.address,
