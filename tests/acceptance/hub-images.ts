@@ -77,6 +77,8 @@ printf '%s\n' root:x:0: postgres:x:999: nogroup:x:65534: > etc/group
 for program in ${programs.join(' ')}; do
   cp -L --parents "$program" $(ldd "$program" | grep -o '/[^ ]*') .
 done
+# It names the libraries outside the standard directories.
+cp /etc/ld.so.cache etc/
 ${setUp}
 cd ..
 umoci init --layout layout; umoci new --image layout:image

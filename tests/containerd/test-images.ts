@@ -150,11 +150,11 @@ async function busyboxRoot(root: string): Promise<string> {
   return root;
 }
 
-/** This Node with each library where it looks for it. */
+/** This Node with its libraries, and the loader's cache, which names those outside the standard directories. */
 async function nodeRoot(root: string): Promise<string> {
   const { stdout } = await run('ldd', [process.execPath]);
   const libraries = [...stdout.matchAll(/(\/\S+) \(/g)].map(([, path]) => path!);
-  for (const path of libraries) {
+  for (const path of [...libraries, '/etc/ld.so.cache']) {
     mkdirSync(join(root, dirname(path)), { recursive: true });
     copyFileSync(path, join(root, path));
   }

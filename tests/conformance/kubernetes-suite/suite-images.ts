@@ -202,10 +202,11 @@ function copy(from: string, root: string, path: string): void {
   copyFileSync(from, join(root, path));
 }
 
-/** A program with each library where it looks for it. */
+/** A program with its libraries, and the loader's cache, which names those outside the standard directories. */
 async function copyLinked(from: string, root: string, path: string): Promise<void> {
   copy(from, root, path);
   // It fails for a program that needs none.
   const { stdout } = await run('ldd', [from]).catch(() => ({ stdout: '' }));
   for (const [, library] of stdout.matchAll(/(\/\S+) \(/g)) copy(library!, root, library!);
+  copy('/etc/ld.so.cache', root, '/etc/ld.so.cache');
 }
