@@ -56,6 +56,7 @@ export type {
   Spawn,
   StepContext,
 } from './reconcile-loop.ts';
+export { readBuffered } from './read-buffered.ts';
 export { FROZEN_WORDING, hasReason, reasonField } from './refusal-reasons.ts';
 export { createRingLogger } from './ring-logger.ts';
 export type { LogLine, RingLogger } from './ring-logger.ts';

@@ -2,6 +2,7 @@
 
 import type { Server, Socket } from 'node:net';
 import type { Transport } from '@libp2p/interface';
+import { readBuffered } from '../../runtime/index.ts';
 import { DEDICATED_ID_BYTES } from '../dedicated/dedicated-keys.ts';
 import type { DedicatedLinks } from '../dedicated/dedicated-links.ts';
 import { acceptChannel, DEDICATED_BYTE } from '../dedicated/tls-channel.ts';
@@ -51,8 +52,8 @@ export function createSharedPort(
       );
     };
     const peek = (): void => {
-      const bytes = socket.read() as Buffer | null;
-      if (bytes === null) return;
+      const bytes = readBuffered(socket);
+      if (bytes === undefined) return;
       head = Buffer.concat([head, bytes]);
       const isDedicated = head[0] === DEDICATED_BYTE;
       if (isDedicated && head.length <= DEDICATED_ID_BYTES) return;

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import type { Http2ServerRequest } from 'node:http2';
 import type { TLSSocket } from 'node:tls';
 import { clientAddress } from './client-address.ts';
-import type { Clock } from '../../../runtime/index.ts';
+import { readBuffered, type Clock } from '../../../runtime/index.ts';
 import { ALL_ZONES_SERVER_NAME } from '../../objects/federation/server-names.ts';
 import { ZONES_HEADER } from '../all-zones/zone-scope.ts';
 import type { ApiRequest } from '../request/api-request.ts';
@@ -40,7 +40,7 @@ const isBuffered = (message: Incoming): boolean =>
  */
 function readBody(message: Incoming, clock: Clock): Promise<Uint8Array> {
   if (!hasBody(message)) return Promise.resolve(NOTHING);
-  if (isBuffered(message)) return Promise.resolve((message.read() as Buffer | null) ?? NOTHING);
+  if (isBuffered(message)) return Promise.resolve(readBuffered(message) ?? NOTHING);
   return new Promise((resolve, reject) => {
     const reading = { isGivenUp: false };
     const timer = clock.setTimer(BODY_TIMEOUT_MS, () => {

@@ -8,7 +8,7 @@
 import type { Server, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { joinStreams } from '../../../mesh/index.ts';
-import type { Clock, Logger, Result } from '../../../runtime/index.ts';
+import { readBuffered, type Clock, type Logger, type Result } from '../../../runtime/index.ts';
 import { zoneNamed } from '../../objects/federation/server-names.ts';
 import { readHello } from './client-hello.ts';
 
@@ -69,8 +69,8 @@ function peekServerName(
   let bytes: Buffer = Buffer.alloc(0);
   const give = (): void => void socket.destroy();
   const check = (): void => {
-    const chunk = socket.read() as Buffer | null;
-    if (chunk === null) return;
+    const chunk = readBuffered(socket);
+    if (chunk === undefined) return;
     bytes = Buffer.concat([bytes, chunk]);
     const hello = readHello(bytes);
     if (hello.type === 'incomplete') return;
