@@ -1,9 +1,6 @@
 // Adapter: an AbortSignal that also fires after a deadline.
 
-/**
- * Aborts when `signal` does, and after `timeoutMs` with a TimeoutError. Use this in place of `AbortSignal.any` over
- * `AbortSignal.timeout`: Node 20 may garbage-collect that timeout, which then never fires.
- */
+/** Aborts when `signal` does, and after `timeoutMs` with a TimeoutError that names the limit. */
 export function abortWithin(signal: AbortSignal, timeoutMs: number): AbortSignal {
   const own = new AbortController();
   if (signal.aborted) {

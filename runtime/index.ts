@@ -67,7 +67,6 @@ export type { SeededRandom } from './seeded-random.ts';
 export type { SimulatedPeer } from './simulated-peer.ts';
 export { createSimulation } from './simulation.ts';
 export type { Simulation } from './simulation.ts';
-export { groupBy } from './group-by.ts';
 export { guardPort } from './port-guard.ts';
 export type { PortGuards } from './port-guard.ts';
 export { listProcesses } from './process-list.ts';

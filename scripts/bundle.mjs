@@ -66,7 +66,8 @@ const shape = {
   bundle: true,
   format: 'esm',
   platform: 'node',
-  target: 'node20',
+  // The Node that the single executable embeds.
+  target: 'node24',
   mainFields: ['module', 'main'],
   sourcemap: true,
   sourcesContent: false,
@@ -133,16 +134,6 @@ const withoutDerKeys = {
 const zodByName = (text) => text.replace("import { z } from 'zod'", "import * as z from 'zod'");
 
 /**
- * In Node 20, `{ ...a, b }` gives every result a hidden class of its own if `a` has no `b`. That takes microseconds,
- * keeps the class in memory, and defeats the inline caches of all code that reads the object. A literal that begins
- * with `...null` means the same and shares its class. esbuild replaces the placeholder only in code, so one that is
- * left in the output was put into a string.
- */
-const EMPTY_SPREAD = 'SKEIN_EMPTY_SPREAD';
-const shareHiddenClasses = (text) =>
-  text.replace(/\{(?=\s*(?:\/\/.*\s*)*\.\.\.[\w([])/g, `{...${EMPTY_SPREAD},`);
-
-/**
  * Builds the scripts that cli/start/scripts.ts runs. V8 keeps their text in memory, so whitespace is minified;
  * identifiers are kept for stack traces.
  */
@@ -155,7 +146,7 @@ async function buildScripts(options) {
       js: "(function (module, require, scriptUrl) { 'use strict'; var { exports } = module;",
     },
     footer: { js: '})' },
-    define: { 'import.meta.url': 'scriptUrl', [EMPTY_SPREAD]: 'null' },
+    define: { 'import.meta.url': 'scriptUrl' },
     supported: { 'dynamic-import': false },
     minifyWhitespace: true,
     lineLimit: 500,
@@ -167,9 +158,6 @@ async function buildScripts(options) {
   // with two bytes per character.
   const escaped = (letter) => `\\u${letter.charCodeAt(0).toString(16).padStart(4, '0')}`;
   for (const { path, text } of outputFiles) {
-    if (text.replaceAll('\\\n', '').includes(`...${EMPTY_SPREAD}`)) {
-      throw new Error(`${path}: a string looks like an object spread; write it in two parts`);
-    }
     writeFileSync(path, text.replace(/[\u0080-\uffff]/g, escaped));
   }
   return metafile.inputs;
@@ -227,12 +215,7 @@ const buildParts = (name, parts, plugins = []) =>
     },
     outdir: undefined,
     outfile: join(outdir, `${name}.script`),
-    plugins: [
-      ...plugins,
-      withoutDerKeys,
-      librariesApart,
-      rewriting((text) => shareHiddenClasses(zodByName(text))),
-    ],
+    plugins: [...plugins, withoutDerKeys, librariesApart, rewriting(zodByName)],
   });
 
 /** @returns {Promise<string>} the module that runs the program */

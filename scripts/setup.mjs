@@ -5,7 +5,10 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
-const [major, minor] = process.versions.node.split('.').map(Number);
+const major = Number.parseInt(process.versions.node, 10);
+const REQUIRED_NODE = 26;
+/** The single executable embeds this Node, so the tests also run on it: see `with-embedded-node.mjs`. */
+const EMBEDDED_NODE = 24;
 
 function stop(sentence) {
   console.error(`skein: ${sentence}`);
@@ -70,8 +73,8 @@ if (process.platform === 'win32') {
     'this needs Linux or macOS. On Windows, clone Skein in WSL, and run this command there: `wsl --install` sets WSL up.',
   );
 }
-if (major < 20 || (major === 20 && minor < 19)) {
-  stop(`Node ${process.versions.node} is too old; Skein needs Node 20.19 or newer.`);
+if (major < REQUIRED_NODE && major !== EMBEDDED_NODE) {
+  stop(`Node ${process.versions.node} is too old; Skein needs Node ${REQUIRED_NODE} or newer.`);
 }
 if (!isInstalled()) {
   console.error('Installing packages…');

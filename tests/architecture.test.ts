@@ -172,7 +172,6 @@ describe('the architecture', () => {
         )
       )
         return false;
-      if (isOfPage && to === 'runtime/group-by.ts') return false;
       if (home === 'cli' && from.startsWith('cli/machines/recover') && target === 'consensus')
         return false;
       return order.indexOf(target) > order.indexOf(home) || !isIndex(to);

@@ -19,7 +19,7 @@ jobs:
     timeout-minutes: 180
     # The system tests need root on Debian 12, and create namespaces, cgroups and mounts.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4

@@ -25,7 +25,7 @@ jobs:
     timeout-minutes: 360
     # The tests need root on Debian 12, and create namespaces, cgroups and mounts.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
@@ -37,7 +37,7 @@ jobs:
       - run: scripts/install-test-packages.sh
       - uses: actions/setup-go@v5
         with:
-          go-version: '1.26'
+          go-version: '1.27'
           cache: false
       - run: GOBIN=/usr/local/bin go install github.com/kubernetes-csi/csi-test/v5/cmd/csi-sanity@v5.3.1
       - uses: actions/cache/restore@v4

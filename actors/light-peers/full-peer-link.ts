@@ -74,15 +74,13 @@ function fullPeersFor(
     const isFar = facts.labels?.[TOPOLOGY_ZONE] !== labels?.[TOPOLOGY_ZONE];
     return `${Number(peer === leader)}${Number(isFar)}${hash64(`${peer}${self.peer}`)}`;
   };
-  return (
-    members
-      .filter(({ status, facts }) => status === 'alive' && facts.zone === zone)
-      // Compared with `false`, because a peer whose release has no light peers lacks the fact, and cannot serve one.
-      .filter(({ facts }) => facts.isLight === false && facts.isWitness !== true)
-      .map((member) => [rankOf(member), member.peer] as const)
-      .sort(([a], [b]) => (a < b ? -1 : 1))
-      .map(([, peer]) => peer)
-  );
+  return members
+    .filter(({ status, facts }) => status === 'alive' && facts.zone === zone)
+    // Compared with `false`, because a peer whose release has no light peers lacks the fact, and cannot serve one.
+    .filter(({ facts }) => facts.isLight === false && facts.isWitness !== true)
+    .map((member) => [rankOf(member), member.peer] as const)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, peer]) => peer);
 }
 
 /** Returns a function that stops following. */

@@ -1,7 +1,7 @@
 // Finalizers: they delay an object's deletion until the last one is removed. Pure.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import type { KindId, KubernetesObject, ObjectTypes } from '../kinds/kinds.ts';
+import type { KindId, KubernetesObject } from '../kinds/kinds.ts';
 import { timestamp } from '../kinds/meta/meta.ts';
 import type { ObjectWrite } from './objects.ts';
 
@@ -22,13 +22,13 @@ type Write = (kind: KindId, object: KubernetesObject) => ObjectWrite;
 const update: Write = (kind, object) => ({
   type: 'update',
   kind,
-  object: object as ObjectTypes[KindId],
+  object,
 });
 
 const remove: Write = (kind, object) => ({
   type: 'delete',
   kind,
-  object: object as ObjectTypes[KindId],
+  object,
 });
 
 /**

@@ -1,7 +1,6 @@
 // Groups workloads into applications, which are namespaces and Compose projects, with their health and traffic.
 
 import type { ChangeObject } from '../../actors/objects/history/change.ts';
-import { groupBy } from '../../runtime/group-by.ts';
 import type { Finding } from './findings.ts';
 import { byHealth, plural, type Health } from './health.ts';
 import { idOf, type AnyObject } from './objects.ts';
@@ -79,7 +78,7 @@ function applicationsIn(
   findings: readonly Finding[],
   isCurrent: boolean,
 ): readonly Application[] {
-  const groups = [...groupBy(workloads, (one) => projectOf(one) ?? '').values()].map(
+  const groups = [...Map.groupBy(workloads, (one) => projectOf(one) ?? '').values()].map(
     (own) => [projectOf(own[0]!), own] as const,
   );
   const owners = new Map(workloads.map((one) => [one.id, projectOf(one)]));
@@ -109,13 +108,13 @@ export function applicationsOf(
   isCurrent: boolean,
   others: readonly string[] = [],
 ): readonly Application[] {
-  const running = groupBy(workloads, ({ namespace }) => namespace);
+  const running = Map.groupBy(workloads, ({ namespace }) => namespace);
   const named = findings.flatMap((finding) =>
     [...new Set([finding.subject, ...finding.affects].map(({ namespace }) => namespace))].map(
       (namespace) => ({ namespace, finding }),
     ),
   );
-  const found = groupBy(named, ({ namespace }) => namespace);
+  const found = Map.groupBy(named, ({ namespace }) => namespace);
   return [...new Set([...running.keys(), ...found.keys(), ...others])]
     .filter((namespace) => namespace !== '')
     .flatMap((namespace) => {

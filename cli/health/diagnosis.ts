@@ -3,7 +3,6 @@
 import type { CheckResult, DiagnosisObject } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { agoText } from '../shell/durations.ts';
-import { groupBy } from '../../runtime/index.ts';
 import { visible } from '../output/table.ts';
 
 export type ShownResult = Pick<CheckResult, 'severity' | 'sentence' | 'remedy'>;
@@ -34,7 +33,7 @@ function lastProbesText({ status: { probes = [] } }: Diagnosis): string {
 }
 
 function exposedText({ status: { exposed = [] } }: Diagnosis): string {
-  return [...groupBy(exposed, ({ owner }) => owner)]
+  return [...Map.groupBy(exposed, ({ owner }) => owner)]
     .map(([owner, all]) => {
       const ports = all.map(
         ({ port, protocol, isRestricted }) =>

@@ -3,7 +3,6 @@
 //
 //   each: packages, firewall --> the first creates a zone, if there is none --> the others join --> members restart
 
-import { groupBy } from '../../runtime/index.ts';
 import type { Session } from '../client/session.ts';
 import { refused } from '../shell/failure.ts';
 import type { Arguments } from '../shell/flags.ts';
@@ -84,7 +83,7 @@ function noteKeptFlags({ installer, passed, reconfigures }: Addition, machine: I
 /** Installs packages and opens firewalls, and starts or stops no peer. On a member it also checks the new flags. */
 export async function prepareMachines(addition: Addition): Promise<void> {
   const { installer, members, newcomers, findRelease, isReturning, passed } = addition;
-  for (const [architecture, machines] of groupBy(newcomers, (one) => one.architecture))
+  for (const [architecture, machines] of Map.groupBy(newcomers, (one) => one.architecture))
     await installer.share(
       machines,
       await findRelease(architecture),

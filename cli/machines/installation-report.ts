@@ -1,7 +1,5 @@
 // Reads the output of `skein install`, which may be of any release, and merges the notes of several machines. Pure.
 
-import { groupBy } from '../../runtime/index.ts';
-
 /** What is being done. */
 export const STEP = /^(Installing |Waiting for another process |Container engine: )/;
 /** Lines that only repeat a success, advise root, or hold a token. */
@@ -58,7 +56,7 @@ export function mergeNotes(machines: readonly MachineNotes[]): readonly string[]
       return { name, text: [general, ...remedy].join(' -> ') };
     }),
   );
-  return [...groupBy(all, ({ text }) => text)].map(
+  return [...Map.groupBy(all, ({ text }) => text)].map(
     ([text, same]) => `${[...new Set(same.map(({ name }) => name))].join(', ')}: ${text}`,
   );
 }

@@ -7,9 +7,6 @@ import { isSea } from 'node:sea';
 
 export const MALLOC_SETTINGS = { MALLOC_MMAP_THRESHOLD_: '131072', MALLOC_ARENA_MAX: '2' } as const;
 
-/** Node 22.15 and later have it. */
-type Execve = (file: string, argv: readonly string[], environment: NodeJS.ProcessEnv) => never;
-
 /** File descriptors other than the standard ones do not survive `execve`. */
 const usesDescriptors = (): boolean =>
   process.connected || process.argv.some((word) => /\/(dev|proc\/\w+)\/fd\//.test(word));
@@ -17,12 +14,11 @@ const usesDescriptors = (): boolean =>
 /** Replaces this process with one that has the settings, if it lacks them. The programs that it starts get none. */
 export function tuneAllocator(): void {
   const { env, execPath, argv0, execArgv, argv } = process;
-  const { execve } = process as { execve?: Execve };
   const settings = Object.entries(MALLOC_SETTINGS);
   const isMissing = settings.some(([name]) => env[name] === undefined);
   if (isMissing && process.platform === 'linux' && !usesDescriptors()) {
     const words = isSea() ? argv.slice(2) : [...execArgv, ...argv.slice(1)];
-    execve?.(execPath, [argv0, ...words], { ...MALLOC_SETTINGS, ...env });
+    process.execve?.(execPath, [argv0, ...words], { ...MALLOC_SETTINGS, ...env });
   }
   for (const [name, value] of settings) if (env[name] === value) Reflect.deleteProperty(env, name);
 }

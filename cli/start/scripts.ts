@@ -1,5 +1,5 @@
-// Adapter: runs the scripts that the program is bundled into. They are not ES modules, because Node 20 uses a code
-// cache only for scripts.
+// Adapter: runs the scripts that the program is bundled into. They are not ES modules, because only for scripts does
+// Node accept a code cache that the caller supplies.
 
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -81,9 +81,7 @@ export function openScripts(folder: URL, caches: CodeCaches | undefined): Script
 }
 
 const bytesOf = (folder: URL, file: string): Buffer =>
-  isSea()
-    ? Buffer.from(getRawAsset(`dist/program/${file}`) as ArrayBuffer)
-    : readFileSync(new URL(file, folder));
+  isSea() ? Buffer.from(getRawAsset(`dist/program/${file}`)) : readFileSync(new URL(file, folder));
 
 function cachedCode(read: () => Buffer | undefined, origin: Origin): Buffer | undefined {
   try {

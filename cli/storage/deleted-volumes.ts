@@ -1,7 +1,6 @@
 // Finds the copies of deleted volumes in the trash of all machines and zones, and orders them by how new their data is.
 
 import type { DeletedVolume, DeletedVolumeList } from '../../actors/index.ts';
-import { groupBy } from '../../runtime/index.ts';
 import type { Client } from '../client/client.ts';
 import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
 import { agoText } from '../shell/durations.ts';
@@ -123,15 +122,17 @@ const byNewestData = ({ status: a }: Copy, { status: b }: Copy): number =>
 
 /** Of the volumes that one name had in turn, that of the latest claim comes first. Pure. */
 export function newestFirst(copies: readonly Copy[]): readonly Copy[] {
-  const volumes = [...groupBy(copies, ({ status }) => status.volume).values()].map((ofVolume) => {
-    const created = ofVolume.flatMap(({ status }) => status.origin?.details?.createdMs ?? []);
-    const seen = ofVolume.map(({ status }) => timeOf(status.snapshotAt ?? status.deletedAt));
-    return {
-      copies: ofVolume.toSorted(byNewestData),
-      sinceMs: created.length > 0 ? Math.max(...created) : Math.min(...seen),
-      untilMs: Math.max(...seen),
-    };
-  });
+  const volumes = [...Map.groupBy(copies, ({ status }) => status.volume).values()].map(
+    (ofVolume) => {
+      const created = ofVolume.flatMap(({ status }) => status.origin?.details?.createdMs ?? []);
+      const seen = ofVolume.map(({ status }) => timeOf(status.snapshotAt ?? status.deletedAt));
+      return {
+        copies: ofVolume.toSorted(byNewestData),
+        sinceMs: created.length > 0 ? Math.max(...created) : Math.min(...seen),
+        untilMs: Math.max(...seen),
+      };
+    },
+  );
   return volumes
     .toSorted((a, b) => b.sinceMs - a.sinceMs || b.untilMs - a.untilMs)
     .flatMap((volume) => volume.copies);

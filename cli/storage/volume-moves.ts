@@ -1,7 +1,6 @@
 // Starts a volume move and follows it. The cluster does the work, so an interrupted command stops nothing.
 
 import { OLD_VOLUME_OF, type MoveSpec, type VolumeMoveObject } from '../../actors/index.ts';
-import { groupBy } from '../../runtime/index.ts';
 import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
 import type { Client } from '../client/client.ts';
 import { reportingHeldRequests } from '../network/held-requests.ts';
@@ -222,7 +221,7 @@ export async function oldDataOnMachinesText(
   client: Client,
   machines: readonly string[],
 ): Promise<string> {
-  const byNamespace = groupBy(
+  const byNamespace = Map.groupBy(
     await volumeReports(client, ''),
     ({ metadata }) => metadata.namespace,
   );

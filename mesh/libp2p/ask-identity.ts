@@ -2,7 +2,6 @@
 // that a user gave.
 
 import { randomBytes } from 'node:crypto';
-import './promise-with-resolvers.ts';
 import { SkeinError } from '../../runtime/index.ts';
 import { verifyEd25519 } from '../identity/ed25519-signer.ts';
 import type { Identity } from '../identity/identity.ts';

@@ -1,7 +1,6 @@
 // Asks the peer at an address whether it would accept this peer's membership, without making a link.
 
 import { randomBytes } from 'node:crypto';
-import './promise-with-resolvers.ts';
 import { asSkeinError, failed, ok, type Result } from '../../runtime/index.ts';
 import { SECRET_BYTES } from '../datagram/datagram-cipher.ts';
 import type { Identity } from '../identity/identity.ts';

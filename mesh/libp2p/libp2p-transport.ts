@@ -1,6 +1,5 @@
 // Implements the Transport over libp2p, with TCP, noise, yamux and gossipsub.
 
-import './promise-with-resolvers.ts';
 import { networkInterfaces } from 'node:os';
 import type { Duplex } from 'node:stream';
 import { TopicValidatorResult, type IncomingStreamData } from '@libp2p/interface';

@@ -1,6 +1,5 @@
 // All links to other members: opened on demand, admitted by a handshake, with three lanes each that close together.
 
-import './promise-with-resolvers.ts';
 import type { Socket } from 'node:net';
 import type { Connection, IncomingStreamData } from '@libp2p/interface';
 import { asSkeinError, SkeinError } from '../../runtime/index.ts';

@@ -1,6 +1,5 @@
 // The libp2p node, with each setting that a cluster needs and the reason for it.
 
-import './promise-with-resolvers.ts';
 import { gossipsub, type GossipsubEvents } from '@chainsafe/libp2p-gossipsub';
 import { noise } from '@chainsafe/libp2p-noise';
 import { yamux, type YamuxMuxerComponents } from '@chainsafe/libp2p-yamux';

@@ -1,6 +1,5 @@
 // Peer ids of libp2p: the text form of an Ed25519 public key.
 
-import './promise-with-resolvers.ts';
 import { privateKeyFromRaw, publicKeyFromRaw } from '@libp2p/crypto/keys';
 import type { PrivateKey } from '@libp2p/interface';
 import { peerIdFromPublicKey, peerIdFromString } from '@libp2p/peer-id';

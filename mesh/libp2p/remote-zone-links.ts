@@ -3,7 +3,6 @@
 //   dialler --pass--> acceptor --pass--> dialler     both verified with the keys that the charter names
 //           <==== streams of the federation services, opened by either side ====>
 
-import './promise-with-resolvers.ts';
 import type { Connection, IncomingStreamData, Stream } from '@libp2p/interface';
 import { z } from 'zod';
 import {

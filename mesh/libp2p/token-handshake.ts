@@ -1,6 +1,5 @@
 // The first half of a join: dials a peer, and checks that it belongs to the cluster that the token names.
 
-import './promise-with-resolvers.ts';
 import { randomBytes } from 'node:crypto';
 import type { Connection, Libp2p } from '@libp2p/interface';
 import { asSkeinError, failed, ok, SkeinError } from '../../runtime/index.ts';

@@ -4,7 +4,6 @@
 
 import assert from 'node:assert/strict';
 import type { PodList } from 'kubernetes-types/core/v1.d.ts';
-import { groupBy } from '../../runtime/index.ts';
 import { eventually } from '../until.ts';
 import { prepareLaptop, runOnLaptop, writeOnLaptop } from './compose-site.ts';
 import { hostOf, projectFiles } from './planned-work/order-app.ts';
@@ -55,7 +54,7 @@ const timeOf = (ms: number): string => new Date(ms).toISOString().slice(11, -1);
 /** One line for each machine and kind of failure. */
 const describeFailures = (failed: readonly SentOrder[]): string =>
   [
-    ...groupBy(
+    ...Map.groupBy(
       failed,
       ({ address, status, text }) => `${address} ${status} ${JSON.stringify(text.slice(0, 60))}`,
     ),

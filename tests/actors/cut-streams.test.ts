@@ -140,7 +140,9 @@ describe('a link that is cut in the middle', () => {
 
     it('fails a log, and closes its source', async () => {
       const log = new PassThrough();
-      await Promise.all([once(log, 'close'), assertFails(await followLog(log))]);
+      const closed = once(log, 'close');
+      await assertFails(await followLog(log));
+      await closed;
     });
 
     it('fails a log whose source closes without an end', async () => {

@@ -119,7 +119,7 @@ describe('Prometheus', function () {
     });
     const file = join(scratch.path, 'prometheus.yaml');
     writeFileSync(file, configuration(server));
-    writeFileSync(join(scratch.path, 'token'), status!.token);
+    writeFileSync(join(scratch.path, 'token'), status!.token!);
     writeFileSync(join(scratch.path, 'authority.pem'), Buffer.from(caData, 'base64'));
 
     const [port = 0] = await somePorts(1);

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { encodeObject } from '../../actors/api/protobuf/frames.ts';
 import { messageOfKind } from '../../actors/api/protobuf/messages.ts';
 import { apiVersionOf } from '../../actors/kinds/kind-table.ts';
@@ -23,11 +23,14 @@ const withoutExtra = (value: unknown): object =>
   ) as object;
 
 /** Objects of the kind as they may be stored, and their protobuf form. */
-function* pairsOf({ names, schema }: (typeof builtInKinds.all)[number]): Generator<string> {
+async function* pairsOf({
+  names,
+  schema,
+}: (typeof builtInKinds.all)[number]): AsyncGenerator<string> {
   const type = { apiVersion: apiVersionOf(names), kind: names.kind };
   if (messageOfKind(type.apiVersion, type.kind) === undefined) return;
   const given = { ...fc.readConfigureGlobal(), numRuns: OBJECTS_OF_A_KIND };
-  for (const sample of fc.sample(definitionArbitrary(schema as string), given)) {
+  for (const sample of await fc.sample(definitionArbitrary(schema as string), given)) {
     const { value, malformed, missing } = checkAgainstSchema(schema as string, sample);
     if (malformed.length + missing.length > 0) continue;
     const json = { ...withoutExtra(value), ...type };
@@ -45,7 +48,9 @@ describe('a client in Go that takes protobuf only', () => {
   });
 
   it('reads of every kind what it reads in JSON', async () => {
-    const pairs = builtInKinds.all.flatMap((served) => [...pairsOf(served)]);
+    const pairs: string[] = [];
+    for (const served of builtInKinds.all)
+      for await (const pair of pairsOf(served)) pairs.push(pair);
     assert.ok(pairs.length > builtInKinds.all.length);
     const client = spawn(program, ['compare'], { stdio: ['pipe', 'pipe', 'inherit'] });
     client.stdin.end(pairs.join('\n'));

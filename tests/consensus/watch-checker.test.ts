@@ -62,10 +62,10 @@ describe('the watch checker', () => {
     assert.deepEqual(checkWatch(history, { range, received, completeUpTo: 7 }), []);
   });
 
-  it('finds nothing wrong with any watch of a store, wherever it resumes', () => {
+  it('finds nothing wrong with any watch of a store, wherever it resumes', async () => {
     const bounds = fc.constantFrom('', 'a', 'a/c', 'b', '\uffff');
     const moves = fc.array(fc.tuple(fc.nat(25), fc.nat(3)), { maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(anyTransaction, { maxLength: 25 }),
         bounds,

@@ -1,7 +1,7 @@
 // The checker against the definition of linearizability, and against histories made to be right or wrong.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createSeededRandom } from '../../runtime/index.ts';
 import { checkHistory } from './checker.ts';
 import { createRecorder, type Operation } from './history.ts';
@@ -48,10 +48,10 @@ const operation: fc.Arbitrary<RegisterOperation> = fc
   }));
 
 describe('checking a history', () => {
-  it('gives the verdict of the definition, for any few operations', () => {
+  it('gives the verdict of the definition, for any few operations', async () => {
     let good = 0;
     let bad = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { minLength: 1, maxLength: 7 }), (history) => {
         const expected = isLinearizableByDefinition(registerModel, history);
         if (expected) good++;
@@ -63,7 +63,7 @@ describe('checking a history', () => {
     assert.ok(good > 200 && bad > 200, `${good} linearizable and ${bad} not: too one-sided`);
   });
 
-  it('gives the verdict of the definition for texts that are put and appended to', () => {
+  it('gives the verdict of the definition for texts that are put and appended to', async () => {
     const text = fc.constantFrom('a', 'b', 'ab', 'ba', 'aab', 'bab');
     const operation: fc.Arbitrary<Operation<KeyValueInput, KeyValueOutput>> = fc
       .record({
@@ -82,7 +82,7 @@ describe('checking a history', () => {
           : {}),
       }));
     let good = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { minLength: 1, maxLength: 6 }), (history) => {
         const expected = isLinearizableByDefinition(keyValueModel, history);
         if (expected) good++;
@@ -94,8 +94,8 @@ describe('checking a history', () => {
     assert.ok(good > 200 && good < 3_800, `${good} linearizable: too one-sided`);
   });
 
-  it('finds an order for whatever a real object answered, however requests overlap', () => {
-    fc.assert(
+  it('finds an order for whatever a real object answered, however requests overlap', async () => {
+    await fc.assert(
       fc.property(seed, fc.integer({ min: 1, max: 8 }), (seed, clients) => {
         const options = { operations: 150, clients, values: 4, unknown: 0.15 };
         const history = randomRegisterHistory(createSeededRandom(seed), options);
@@ -105,8 +105,8 @@ describe('checking a history', () => {
     );
   });
 
-  it('finds a read of what nobody ever wrote', () => {
-    fc.assert(
+  it('finds a read of what nobody ever wrote', async () => {
+    await fc.assert(
       fc.property(seed, fc.nat(), (seed, pick) => {
         const options = { operations: 80, clients: 5, values: 4, unknown: 0.1 };
         const history = [...randomRegisterHistory(createSeededRandom(seed), options)];
@@ -125,8 +125,8 @@ describe('checking a history', () => {
     );
   });
 
-  it('finds a read of what a later acknowledged write had replaced', () => {
-    fc.assert(
+  it('finds a read of what a later acknowledged write had replaced', async () => {
+    await fc.assert(
       fc.property(seed, (seed) => {
         const options = { operations: 60, clients: 5, values: 4, unknown: 0.1 };
         const before = randomRegisterHistory(createSeededRandom(seed), options);

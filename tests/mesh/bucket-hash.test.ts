@@ -1,7 +1,7 @@
 // Differences between two sets found by hashes alone.
 
 import { deepEqual, equal, notEqual } from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ALL_BUCKETS, BUCKET_COUNT, createBucketHashes } from '../../mesh/bucket-hash.ts';
 import type { BucketHashes } from '../../mesh/bucket-hash.ts';
 
@@ -17,8 +17,8 @@ function holding(items: Readonly<Record<string, number>>): BucketHashes {
 }
 
 describe('bucket hashes', () => {
-  it('do not depend on the way by which a state was reached', () => {
-    fc.assert(
+  it('do not depend on the way by which a state was reached', async () => {
+    await fc.assert(
       fc.property(contents, contents, (before, after) => {
         const changed = holding(before);
         for (const peer of Object.keys(before)) changed.set(peer, undefined);
@@ -31,8 +31,8 @@ describe('bucket hashes', () => {
     );
   });
 
-  it('differ exactly where the items do', () => {
-    fc.assert(
+  it('differ exactly where the items do', async () => {
+    await fc.assert(
       fc.property(contents, contents, (one, other) => {
         const [a, b] = [holding(one), holding(other)];
         const buckets = a.differing(b.buckets());

@@ -1,14 +1,14 @@
 // A set of peers from which random members can be drawn.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createPeerSet } from '../../mesh/peer-set.ts';
 import { createSeededRandom } from '../../runtime/index.ts';
 
 describe('a set of peers', () => {
-  it('holds what a set holds, and draws different ones of it', () => {
+  it('holds what a set holds, and draws different ones of it', async () => {
     const steps = fc.array(fc.tuple(fc.constantFrom('add', 'remove', 'draw'), fc.nat(12)));
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (list) => {
         const random = createSeededRandom('draw');
         const [peers, model] = [createPeerSet(), new Set<string>()];

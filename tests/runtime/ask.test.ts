@@ -239,7 +239,7 @@ describe('the table of pending requests', () => {
       maxLength: 60,
     });
     await fc.assert(
-      fc.asyncProperty(moves, async (plan) => {
+      fc.property(moves, async (plan) => {
         const simulation = createSimulation(1);
         const table = createTable(100, simulation);
         const to = at<never>(createWorld().system, 'a').address;

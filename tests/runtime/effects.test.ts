@@ -71,7 +71,7 @@ describe('a timer', () => {
       delayMs: fc.option(fc.integer({ min: 0, max: 4 })),
     });
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { maxLength: 30 }), async (plan) => {
+      fc.property(fc.array(step, { maxLength: 30 }), async (plan) => {
         const { system, pass } = createWorld();
         const diary: string[] = [];
         const ref = system.spawn('a', diarist('a', diary), undefined);

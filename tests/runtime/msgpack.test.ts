@@ -2,7 +2,7 @@
 // trusted.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pack, SkeinError, unpack } from '../../runtime/index.ts';
 
 /** The code of the error, and how much was taken on the way to it. */
@@ -26,7 +26,7 @@ const claims = (depth: number, elements: number): Buffer => {
 };
 
 describe('MessagePack of others', () => {
-  it('gives back whatever was packed', () => {
+  it('gives back whatever was packed', async () => {
     const value = fc.anything({
       withBigInt: false,
       withDate: false,
@@ -37,7 +37,7 @@ describe('MessagePack of others', () => {
       withNullPrototype: false,
       maxDepth: 5,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(value, (original) => {
         const packed = Buffer.from(pack(original));
         deepEqual(unpack(packed), unpack(Buffer.from(pack(unpack(packed)))));
@@ -83,12 +83,12 @@ describe('MessagePack of others', () => {
     }
   });
 
-  it('of random bytes is read as a whole or refused', () => {
+  it('of random bytes is read as a whole or refused', async () => {
     const tokens = fc.array(
       fc.oneof(fc.integer({ min: 0, max: 255 }), fc.integer({ min: 0xc0, max: 0xdf })),
       { maxLength: 60 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(tokens, (bytes) => {
         ok(['read', 'corrupt', 'too-large'].includes(refusal(Buffer.from(bytes))));
       }),

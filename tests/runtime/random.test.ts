@@ -50,9 +50,9 @@ for (const [name, create] of [
       assert(Math.abs(mean - 0.5) < 0.015, `a mean of ${mean}`);
     });
 
-    it('keeps its bounds and refuses impossible ones', () => {
+    it('keeps its bounds and refuses impossible ones', async () => {
       const random = create();
-      fc.assert(
+      await fc.assert(
         fc.property(fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER }), (limit) => {
           const value = random.integer(limit);
           return Number.isInteger(value) && value >= 0 && value < limit;

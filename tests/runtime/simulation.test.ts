@@ -193,7 +193,7 @@ describe('the clock of a simulated peer', () => {
       { maxLength: 20 },
     );
     await fc.assert(
-      fc.asyncProperty(plan, async (steps) => {
+      fc.property(plan, async (steps) => {
         const simulation = createSimulation(1);
         const { clock } = simulation.peer('a');
         let fired = 0;
@@ -241,9 +241,9 @@ describe('a timer of a peer that was born late', () => {
 });
 
 describe('the queue of events', () => {
-  it('gives them by time, then by creation, without those that were cancelled', () => {
+  it('gives them by time, then by creation, without those that were cancelled', async () => {
     const plan = fc.array(fc.tuple(fc.nat(20), fc.boolean()), { maxLength: 5_000, size: 'max' });
-    fc.assert(
+    await fc.assert(
       fc.property(plan, (steps) => {
         const queue = createEventQueue();
         const fired: number[] = [];

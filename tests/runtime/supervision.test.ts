@@ -243,13 +243,13 @@ describe('the decision about a failure', () => {
     assert.equal(second.delayMs, 100);
   });
 
-  it('never restarts more often within a window than asked, whatever the times', () => {
+  it('never restarts more often within a window than asked, whatever the times', async () => {
     const gaps = fc.array(fc.integer({ min: 0, max: 500 }), { maxLength: 200 });
     const limits = fc.record({
       maxRestarts: fc.integer({ min: 0, max: 5 }),
       withinMs: fc.integer({ min: 1, max: 1_000 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(gaps, limits, (times, { maxRestarts, withinMs }) => {
         const supervision: Supervision = {
           directive: 'restart',

@@ -181,10 +181,10 @@ export function richObject(names: ServedKind['names'], namespace: string): Awkwa
 }
 
 /** The valid object, then with each of its own numbers at the largest value, then with random changes. Some are invalid. */
-export function awkwardObjects(
+export async function awkwardObjects(
   plain: Awkward['object'],
   { count, listSize }: { readonly count: number; readonly listSize: number },
-): readonly Awkward[] {
+): Promise<readonly Awkward[]> {
   const all = changesOf(plain, [], listSize);
   const extremes = all.filter(({ path, size }) => size === LARGEST && !path.includes('template'));
   const possible = fc.constantFrom(...all);
@@ -193,7 +193,8 @@ export function awkwardObjects(
     maxLength: 2,
     selector: ({ path }) => path.join(),
   });
-  return [[], ...extremes.map((one) => [one]), ...fc.sample(pairs, count)].map((changes) => ({
+  const random = await fc.sample(pairs, { numRuns: count });
+  return [[], ...extremes.map((one) => [one]), ...random].map((changes) => ({
     changes: changes.map(({ path, size }) => `${path.join('.')}=${size}`).join(' '),
     object: changes.reduce(changed, plain) as Awkward['object'],
   }));

@@ -127,7 +127,7 @@ describe('a namespace with large and awkward objects', () => {
               { ...kind.object, metadata: { name: 'web' } },
               { count: COUNT, listSize: DEFINED_LIST_SIZE },
             );
-      for (const { object, changes } of variants) {
+      for (const { object, changes } of await variants) {
         const isStored = await assertBounded(path, object, `${names.plural} ${changes}`);
         if (kind.object !== undefined)
           ok(isStored || changes !== '', 'the plain object is refused');

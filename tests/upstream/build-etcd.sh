@@ -17,7 +17,7 @@ renice -n 5 $$ > /dev/null
 cat > go.mod <<END
 module skein.test/etcd
 
-go 1.25.0
+go 1.27.0
 
 require (
 	go.etcd.io/etcd/client/v3 v$version

@@ -1,7 +1,6 @@
 // Request totals for each server of the proxy, which tell one replica from the others. Pure.
 
 import { fairShare } from '../../kinds/values/fair-share.ts';
-import { groupBy } from '../../../runtime/index.ts';
 import type { FailedRequest } from '../../objects/ingress/failed-requests.ts';
 import { BOUNDS_MS, increaseOf, type TrafficReading } from './proxy-traffic.ts';
 import { slotName, type LoadedSection } from './proxy-update.ts';
@@ -53,7 +52,7 @@ function retained(
     ),
   );
   const byNamespace = [
-    ...groupBy(
+    ...Map.groupBy(
       [...servers].filter(([key]) => present.has(key)),
       ([key]) => key.split('/', 1)[0]!,
     ).values(),
@@ -84,7 +83,7 @@ export function addServerTraffic(
       unanswered: 0,
       isExcluded: false,
     };
-  const failuresBySection = groupBy(failures, ({ section }) => section);
+  const failuresBySection = Map.groupBy(failures, ({ section }) => section);
   for (const { name, service, slots, excluded = [] } of sections) {
     if (service === undefined) continue;
     for (const address of excluded)

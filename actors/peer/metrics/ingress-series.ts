@@ -5,7 +5,6 @@ import type { MetricFamily, Sample } from '../../node/metrics/telemetry/peer/met
 import type { ServerTotals } from '../../node/ingress/server-traffic.ts';
 import { localPodsByAddress } from '../../node/ingress/holds/service-readiness.ts';
 import type { ObjectView } from '../../objects/objects.ts';
-import { groupBy } from '../../../runtime/index.ts';
 
 type Counter = 'responses' | 'errors' | 'unanswered' | 'seconds';
 
@@ -47,14 +46,18 @@ export function serverSeries(
   { servers, abandoned }: ServerTotals,
   view: ObjectView,
 ): readonly MetricFamily[] {
-  const pods = [...groupBy(servers.values(), ({ service }) => service)].flatMap(([key, own]) => {
-    const [namespace, service] = key.split('/') as [string, string];
-    const names = localPodsByAddress(view, namespace, service.split(','));
-    return own.flatMap((counts) => {
-      const name = names.get(counts.address);
-      return name === undefined ? [] : { labels: { namespace, service, target_pod: name }, counts };
-    });
-  });
+  const pods = [...Map.groupBy(servers.values(), ({ service }) => service)].flatMap(
+    ([key, own]) => {
+      const [namespace, service] = key.split('/') as [string, string];
+      const names = localPodsByAddress(view, namespace, service.split(','));
+      return own.flatMap((counts) => {
+        const name = names.get(counts.address);
+        return name === undefined
+          ? []
+          : { labels: { namespace, service, target_pod: name }, counts };
+      });
+    },
+  );
   const counter = (name: string, help: string, field: Counter): MetricFamily => ({
     name: `skein_ingress_pod_${name}_total`,
     help,

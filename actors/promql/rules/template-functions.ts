@@ -163,7 +163,8 @@ function compare(a: TemplateValue, b: TemplateValue): number {
     throw new TemplateError(`cannot compare a ${typeName(a)} with a ${typeName(b)}`);
   }
   if (left === right) return 0;
-  return left! < right! ? -1 : left! > right! ? 1 : NaN;
+  if (typeof left === 'string') return left < (right as string) ? -1 : 1;
+  return Math.sign(Number(left) - Number(right));
 }
 
 export function fieldOf(value: TemplateValue, name: string): TemplateValue {

@@ -1,6 +1,5 @@
 // The API resources for what visitors have experienced: during holds, and from each pod of a Service.
 
-import { groupBy } from '../../../runtime/index.ts';
 import type { ExtraResource, ExtraResources } from '../../api/extra-resources.ts';
 import type { Broadcast } from '../../node/ingress/holds/hold-broadcast.ts';
 import {
@@ -60,7 +59,7 @@ const holdReports = (send: Send): ExtraResource => ({
       withinMs: seconds * 1_000,
     });
     const pauses = responses.flatMap((response) => response.pauses ?? []);
-    const items = [...groupBy(pauses, (pause) => pause.namespace)].map(([name, own]) =>
+    const items = [...Map.groupBy(pauses, (pause) => pause.namespace)].map(([name, own]) =>
       holdReportOf(name, own, missing),
     );
     return reply({ kind: 'HoldReportList', apiVersion, metadata: {}, items });

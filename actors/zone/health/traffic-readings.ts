@@ -2,7 +2,7 @@
 //
 // Two sums are read for all Services. Only those with something amiss get a timeline, which costs more.
 
-import { createSingleFlight, groupBy, type Clock, type Timer } from '../../../runtime/index.ts';
+import { createSingleFlight, type Clock, type Timer } from '../../../runtime/index.ts';
 import type { Subject } from '../../objects/health/finding.ts';
 import { GATEWAY_KINDS } from '../../objects/ingress/gateway/gateway-kinds.ts';
 import type { ObjectView } from '../../objects/objects.ts';
@@ -90,7 +90,10 @@ function byService(series: readonly LeafSeries[] = []): ReadonlyMap<string, read
       .map((name) => ({ key: `${labelValue(one.labels, 'namespace')}/${name}`, one })),
   );
   return new Map(
-    [...groupBy(entries, ({ key }) => key)].map(([key, own]) => [key, own.map(({ one }) => one)]),
+    [...Map.groupBy(entries, ({ key }) => key)].map(([key, own]) => [
+      key,
+      own.map(({ one }) => one),
+    ]),
   );
 }
 
@@ -162,7 +165,7 @@ async function readTimelines(
   const fine = { startMs: nowMs - FINE_MS + SCRAPE_MS, endMs: nowMs, stepMs: SCRAPE_MS };
   const endMs = nowMs - FINE_MS;
   const coarse = { startMs: endMs - COARSE_MS, endMs, stepMs: COARSE_STEP_MS };
-  const namespaces = [...groupBy(keys, (key) => key.split('/')[0]!)];
+  const namespaces = [...Map.groupBy(keys, (key) => key.split('/')[0]!)];
   const series = await answer(
     namespaces.flatMap(([namespace, own]) => {
       const names = own.map((key) => key.split('/')[1]).join('|');

@@ -1,6 +1,5 @@
 // The model of the cluster map: zones, their machines, and the pods on each machine.
 
-import { groupBy } from '../../../runtime/group-by.ts';
 import type { Subject } from '../../../actors/objects/health/finding.ts';
 import type { Health } from '../health.ts';
 import { byName, isMember, machineOf, quorumOf, type Machine, type Quorum } from '../machines.ts';
@@ -71,7 +70,7 @@ export function machinesByZone({
   peers,
 }: MapSources): ReadonlyMap<string, readonly Machine[]> {
   const remote = peers.filter((peer) => isMember(peer) && (zoneOf(peer) ?? here) !== here);
-  const zones = [...groupBy(remote, (peer) => zoneOf(peer) ?? '')].map(([zone, members]) => {
+  const zones = [...Map.groupBy(remote, (peer) => zoneOf(peer) ?? '')].map(([zone, members]) => {
     const own = members.map((peer) =>
       machineOf(peer.metadata?.name ?? '', { peer }, peer.status?.allocated?.pods ?? 0, 'well'),
     );
@@ -126,7 +125,7 @@ function zoneFrom(
 ): MapZone {
   const status = sources.zones.find((zone) => zone.name === name);
   const isDown = isZoneDown(status);
-  const podsOn = groupBy(pods, ({ machine }) => machine);
+  const podsOn = Map.groupBy(pods, ({ machine }) => machine);
   const names = new Set(known.map((machine) => machine.name));
   const inferred = [...podsOn.keys()]
     .filter((machine) => machine !== '' && !names.has(machine))
@@ -156,7 +155,7 @@ export function mapZones(
   machines: ReadonlyMap<string, readonly Machine[]>,
   pods: readonly MapPod[],
 ): readonly MapZone[] {
-  const podsIn = groupBy(pods, ({ zone }) => zone);
+  const podsIn = Map.groupBy(pods, ({ zone }) => zone);
   const names = [...sources.zones.map(({ name }) => name), ...machines.keys(), ...podsIn.keys()];
   return [...new Set(names)]
     .map((name) => zoneFrom(name, sources, machines.get(name) ?? [], podsIn.get(name) ?? []))

@@ -4,7 +4,6 @@
 // of an unreachable zone, so the page remembers what it has seen.
 
 import { idOf } from '../objects.ts';
-import { groupBy } from '../../../runtime/group-by.ts';
 import { placeOf, type MapPod } from './cluster-map.ts';
 
 export interface PodMove {
@@ -85,7 +84,7 @@ export function trackMoves(
   const sightings = sightingsOf(before, pods, troubleOf, nowMs);
   const moves = (before?.moves ?? []).filter(({ atMs }) => nowMs - atMs <= SHOWN_MS);
   const all = [...sightings.values()];
-  const arrivals = groupBy(
+  const arrivals = Map.groupBy(
     all.filter(
       ({ arrivedMs, goneMs, leftMs, isReplacement }) =>
         arrivedMs !== undefined && (goneMs ?? leftMs) === undefined && !isReplacement,
@@ -120,7 +119,7 @@ export const departedPods = ({ sightings }: MoveHistory): readonly MapPod[] =>
 export function moveTexts(moves: readonly PodMove[]): readonly (readonly [PodMove, string])[] {
   const placeText = ({ zone, machine }: MapPod, other: MapPod): string =>
     zone === other.zone ? machine : `zone ${zone}`;
-  const groups = groupBy(
+  const groups = Map.groupBy(
     moves.toReversed(),
     ({ from, to }) => `${idOf(from.workload)} ${placeText(from, to)}`,
   );

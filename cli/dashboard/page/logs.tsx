@@ -80,7 +80,7 @@ function Missing({ end }: { end: LogEnd }): VNode | null {
 }
 
 /** Keeps the newest line in view, unless the user has scrolled up. */
-function useNewest(lines: readonly LogLine[]): RefObject<HTMLOListElement> {
+function useNewest(lines: readonly LogLine[]): RefObject<HTMLOListElement | null> {
   const box = useRef<HTMLOListElement>(null);
   const isAtEnd = useRef(true);
   useEffect(() => {

@@ -1,7 +1,6 @@
 // Compares the probe's dumps under Docker and under Skein, and finds the differences that are not listed. Pure.
 
 import type { ComposeService } from '../../../cli/compose/project.ts';
-import { groupBy } from '../../../runtime/index.ts';
 import { LAPTOP } from '../site.ts';
 import { ABSENT, DIFFERENCES, type Difference, type ListedDifference } from './differences.ts';
 import { namesOf } from './override.ts';
@@ -47,7 +46,7 @@ function dumpOf({ log, machineAddress }: EngineRun, key: string, service: Compos
       ? [withoutHostName(name), withoutHostName(plain)]
       : [name, plain];
   };
-  const groups = groupBy(
+  const groups = Map.groupBy(
     lines.map(([name, value]) => normalised(name, value)),
     ([name]) => name,
   );
@@ -126,7 +125,7 @@ export function entryFor(
 
 /** One line for each difference, with all the services that have it. */
 export function describeDifferences(differences: readonly Difference[]): readonly string[] {
-  const groups = groupBy(
+  const groups = Map.groupBy(
     differences,
     ({ key, docker, skein }) => `${key}: Docker ${docker}; Skein ${skein}`,
   );

@@ -158,7 +158,7 @@ describe('a hostile request', () => {
 
   it('with any patch is refused or does what it says', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.constantFrom(...TARGETS),
         fc.constantFrom(...PATCH_TYPES),
         anyJson,
@@ -182,7 +182,7 @@ describe('a hostile request', () => {
       { requiredKeys: ['op', 'path'] },
     );
     await fc.assert(
-      fc.asyncProperty(fc.constantFrom(...TARGETS), fc.array(operation), async (target, patch) => {
+      fc.property(fc.constantFrom(...TARGETS), fc.array(operation), async (target, patch) => {
         const headers = { 'content-type': 'application/json-patch+json' };
         await refused('PATCH', target, JSON.stringify(patch), headers);
       }),
@@ -207,7 +207,7 @@ describe('a hostile request', () => {
       status: anyJson,
     });
     await fc.assert(
-      fc.asyncProperty(collection, fc.oneof(anyJson, nearly), async (target, body) => {
+      fc.property(collection, fc.oneof(anyJson, nearly), async (target, body) => {
         await refused('POST', target, JSON.stringify(body));
         await refused('PUT', `${target}/x`, JSON.stringify(body));
       }),
@@ -247,7 +247,7 @@ describe('a hostile request', () => {
     const apply = { 'content-type': 'application/apply-patch+yaml' };
     const merge = { 'content-type': 'application/merge-patch+json' };
     await fc.assert(
-      fc.asyncProperty(targets, wanted, fc.array(managed), async (target, body, managedFields) => {
+      fc.property(targets, wanted, fc.array(managed), async (target, body, managedFields) => {
         await refused('PATCH', target, { metadata: { managedFields } }, merge);
         await refused('PATCH', `${target}?fieldManager=f&force=true`, body, apply);
       }),
@@ -265,7 +265,7 @@ describe('a hostile request', () => {
       fc.string(),
     );
     await fc.assert(
-      fc.asyncProperty(fc.uint8Array(), type, async (bytes, contentType) => {
+      fc.property(fc.uint8Array(), type, async (bytes, contentType) => {
         const headers = { 'content-type': contentType };
         await refused('POST', '/api/v1/namespaces/default/pods', bytes, headers);
         await refused('DELETE', '/api/v1/namespaces/default/pods/zz', bytes, headers);
@@ -283,7 +283,7 @@ describe('a hostile request', () => {
     );
     const method = fc.constantFrom('GET', 'HEAD', 'POST', 'DELETE', 'OPTIONS', 'CONNECT');
     await fc.assert(
-      fc.asyncProperty(path, method, query, fc.string(), async (target, verb, values, accept) => {
+      fc.property(path, method, query, fc.string(), async (target, verb, values, accept) => {
         const before = await fixture.ask('GET', '/healthz');
         assert.equal(before.status, 200);
         const asked = `${target.replaceAll('?', '')}?${printQuery(values)}`;

@@ -71,7 +71,7 @@ describe('a spoiled object', function () {
         definitionArbitrary(served.schema as string).map(named),
       );
       await fc.assert(
-        fc.asyncProperty(bodies, bodies, async (body, next) => {
+        fc.property(bodies, bodies, async (body, next) => {
           fixture = await openFixture();
           const answer = await asked('POST', collection, body);
           if (answer.status >= 300) return;

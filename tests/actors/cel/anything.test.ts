@@ -1,6 +1,6 @@
 // Any CEL expression on any object is evaluated or rejected in bounded time.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import assert from 'node:assert/strict';
 import { Budget } from '../../../actors/cel/budget.ts';
 import { ExpressionError } from '../../../actors/cel/expression-error.ts';
@@ -70,10 +70,10 @@ const { expression } = fc.letrec<{ expression: string }>((tie) => {
 });
 
 describe('an expression never breaks', () => {
-  it('what compiles it, whatever it is made of', () => {
+  it('what compiles it, whatever it is made of', async () => {
     const signs = Array.from('()[]{}.,:?!-+*/%<>=&|"\'`\\\n 0x1e9u_aé');
     const sign = fc.constantFrom(...signs, 'in', 'has(');
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(sign, { maxLength: 30 }), (parts) => {
         compileExpression(parts.join(''), scope);
       }),
@@ -81,11 +81,11 @@ describe('an expression never breaks', () => {
     );
   });
 
-  it('what evaluates it, whatever the object holds', () => {
+  it('what evaluates it, whatever the object holds', async () => {
     const junk = fc.jsonValue({ maxDepth: 3 });
     const object = fc.record({ n: junk, s: junk, list: junk, map: junk, at: junk });
     let count = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(expression, object, junk, (text, given, any) => {
         const compiled = compileExpression(text, scope);
         if (!compiled.ok) return;

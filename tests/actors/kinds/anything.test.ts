@@ -1,6 +1,6 @@
 // Any value in one field of a valid object, and any change to it, gives a result and never an exception.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { kindDefinition } from '../../../actors/kinds/kind-table.ts';
 import {
   defaulted,
@@ -14,12 +14,12 @@ const junk = fc.oneof(fc.jsonValue(), fc.constantFrom(null, [], {}, '', 0, -1, [
 
 describe('preparation never throws', () => {
   for (const kind of triedKinds) {
-    it(`over a ${kind}`, () => {
+    it(`over a ${kind}`, async () => {
       const old = stored(kind);
       // Fields that the server filled in are tried as well.
       const paths = allPaths(old);
       const { columns } = kindDefinition(kind);
-      fc.assert(
+      await fc.assert(
         fc.property(fc.constantFrom(...paths), junk, (path, value) => {
           const spoiled = withValueAt(old, path, value);
           prepareCreate(kind, withValueAt({ ...manifest(kind), ...old }, path, value), {

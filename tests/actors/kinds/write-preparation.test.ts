@@ -360,9 +360,9 @@ describe('an object that cannot be read', () => {
     ]);
   });
 
-  it('never makes the preparation throw, whatever it is', () => {
+  it('never makes the preparation throw, whatever it is', async () => {
     const old = existing('Pod', podManifest());
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...kindNames),
         fc.jsonValue(),
@@ -376,11 +376,11 @@ describe('an object that cannot be read', () => {
     );
   });
 
-  it('never makes the preparation throw where one field of a good one is anything', () => {
+  it('never makes the preparation throw where one field of a good one is anything', async () => {
     const good = { ...podManifest(), ...deploymentManifest() };
     const paths = allPaths(good);
     const junk = fc.oneof(fc.jsonValue(), fc.constantFrom(null, [], {}, '', 0, -1, [null], [{}]));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.constantFrom(...paths), junk, (path, value) => {
         prepareCreate('Deployment', withValueAt(good, path, value), creation);
         prepareCreate('Pod', withValueAt(podManifest(), path, value), creation, 'Ignore');

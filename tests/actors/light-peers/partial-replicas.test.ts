@@ -353,7 +353,7 @@ const happening = fc.oneof(
 );
 
 describe("the updates of a light peer's slice", () => {
-  it('add up to the slice of the whole state, whatever changes and whenever the stream breaks', () => {
+  it('add up to the slice of the whole state, whatever changes and whenever the stream breaks', async () => {
     const property = fc.property(
       fc.array(happening, { minLength: 30, maxLength: 80, size: 'max' }),
       (script) => {
@@ -368,7 +368,7 @@ describe("the updates of a light peer's slice", () => {
         }
       },
     );
-    fc.assert(property, { numRuns: 300 });
+    await fc.assert(property, { numRuns: 300 });
   });
 
   it('add up when the store changes between the steps of a long update', () => {

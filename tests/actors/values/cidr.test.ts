@@ -1,7 +1,7 @@
 // Blocks of addresses hold what they should, and addresses are written in one way.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   cidrContains,
   formatAddress,
@@ -29,8 +29,8 @@ describe('an address', () => {
       assert.equal(formatAddress(parseAddress(text)!), wanted));
   }
 
-  it('is read back as it was written', () => {
-    fc.assert(
+  it('is read back as it was written', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.ipV4(), fc.ipV6()), (text) => {
         const address = parseAddress(text)!;
         const written = formatAddress(address);

@@ -1,7 +1,7 @@
 // The estimate for a regular expression is never far below what the engine compiles.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { RE2JS } from 're2js';
 import { patternSize } from '../../../actors/values/pattern-size.ts';
 import { PATTERN_SIZE_LIMIT } from '../../../actors/promql/label-pattern.ts';
@@ -15,10 +15,10 @@ function compiledSize(pattern: string): number {
 }
 
 describe('the size of a regular expression', () => {
-  it('is at least half of its compiled program', () => {
+  it('is at least half of its compiled program', async () => {
     const parts = String.raw`a b ( ) (?: (?i) (?P<n> | * + ? {30} {2,30} {9,} {0} [ ] [^ [:alpha:] \ \Q \E \pL \x{41} . ^ (abc) [)]`;
     const patterns = fc.array(fc.constantFrom(...parts.split(' ')), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(patterns, (tokens) => {
         const pattern = tokens.join('');
         const { instructions } = patternSize(pattern);

@@ -80,8 +80,8 @@ describe('quantities', () => {
       assert.equal(parseQuantity(text), undefined));
   }
 
-  it('reads back what it writes', () => {
-    fc.assert(
+  it('reads back what it writes', async () => {
+    await fc.assert(
       fc.property(quantities, (quantity) => {
         const read = parseQuantity(formatQuantity(quantity));
         assert.equal(read?.nanos, quantity.nanos);
@@ -89,8 +89,8 @@ describe('quantities', () => {
     );
   });
 
-  it('writes a canonical text unchanged', () => {
-    fc.assert(
+  it('writes a canonical text unchanged', async () => {
+    await fc.assert(
       fc.property(quantities, (quantity) => {
         const text = formatQuantity(quantity);
         assert.equal(canonicalQuantity(text), text);
@@ -98,8 +98,8 @@ describe('quantities', () => {
     );
   });
 
-  it('compares and adds as the amounts do', () => {
-    fc.assert(
+  it('compares and adds as the amounts do', async () => {
+    await fc.assert(
       fc.property(quantities, quantities, (left, right) => {
         assert.equal(
           Math.sign(compareQuantities(left, right)),

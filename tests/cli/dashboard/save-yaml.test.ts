@@ -1,7 +1,7 @@
 // Saving edited YAML while others write the same object: nobody's change is lost.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { findConflict, mergeLines } from '../../../cli/dashboard/application/merge-lines.ts';
 import { saveYaml, type ObjectApi } from '../../../cli/dashboard/application/save-yaml.ts';
 import { editableText, manifestOf } from '../../../cli/dashboard/yaml-text.ts';
@@ -32,7 +32,7 @@ describe('a merge of lines', () => {
     equal(findConflict(mergeLines('a\nb', 'a\nX\nb', 'a\nY\nb')), 2);
   });
 
-  it('loses no line that either side has added', () => {
+  it('loses no line that either side has added', async () => {
     const edits = fc.array(fc.constantFrom('keep', 'keep', 'drop', 'change', 'add'), {
       minLength: 8,
       maxLength: 8,
@@ -43,7 +43,7 @@ describe('a merge of lines', () => {
         ...(/keep|add/.test(steps[i]!) ? [line] : []),
         ...(/change|add/.test(steps[i]!) ? [`${side}${i}`] : []),
       ]);
-    fc.assert(
+    await fc.assert(
       fc.property(edits, edits, (one, other) => {
         const [mine, theirs] = [apply('mine', one), apply('theirs', other)];
         const [from, a, b] = [base, mine, theirs].map((lines) => lines.join('\n'));

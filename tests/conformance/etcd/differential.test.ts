@@ -59,7 +59,7 @@ describe('the store beside etcd', function () {
       const leaseId = (lease: number): number => ids[lease - 1] ?? 77;
       const score: Score = { answers: 0, events: 0 };
       const seed = seeds[0]!;
-      for (const steps of fc.sample(sequence, { seed, numRuns: wholeSequences })) {
+      for (const steps of await fc.sample(sequence, { seed, numRuns: wholeSequences })) {
         const asks = steps.filter(({ type }) => !onlyOfMachines.has(type));
         await play({ etcd, skein, leaseId, compacted: 1 }, asks, score).catch((error: unknown) => {
           throw new Error(`${commandFor(seed)}\n${String(error)}`, { cause: error });
@@ -75,14 +75,18 @@ describe('the store beside etcd', function () {
   it('gives the same answers, errors and events', async function () {
     const score: Score = { answers: 0, events: 0 };
     for (const seed of seeds) {
-      const property = fc.asyncProperty(sequence, (steps) => compare(steps, score));
-      const details = await fc.check(property, {
+      const property = fc.property(sequence, (steps) => compare(steps, score));
+      const reporter: fc.Plugin<[Step[]]> = () => ({
+        onAllRunsComplete: (details) => {
+          if (details.failed) throw new Error(complaint(seed, details));
+        },
+      });
+      await fc.assert<[Step[]]>(property, {
         seed,
         numRuns: sequencesPerSeed,
-        interruptAfterTimeLimit: HANG_MS,
-        markInterruptAsFailure: true,
+        noDefaultPlugins: true,
+        plugins: [reporter, fc.interruptAfterTimeLimit(HANG_MS, { failOnInterrupt: true })],
       });
-      if (details.failed) throw new Error(complaint(seed, details));
     }
     this.test!.title += ` (${seeds.length} seeds, ${score.answers} answers, ${score.events} revisions watched)`;
   });

@@ -33,11 +33,9 @@ export async function scriptsOf(): Promise<readonly Script[] | undefined> {
   const home = existsSync(known) ? known : await download();
   if (home === undefined) return undefined;
   const directory = join(home, 'promql/promqltest/testdata');
-  return (
-    readdirSync(directory)
-      // Skein requires quotes around non-ASCII names. Unquoted ones are an experimental Prometheus feature.
-      .filter((name) => name.endsWith('.test') && name !== 'unquoted_utf8_names.test')
-      .sort()
-      .map((name) => ({ name, text: readFileSync(join(directory, name), 'utf8') }))
-  );
+  return readdirSync(directory)
+    // Skein requires quotes around non-ASCII names. Unquoted ones are an experimental Prometheus feature.
+    .filter((name) => name.endsWith('.test') && name !== 'unquoted_utf8_names.test')
+    .sort()
+    .map((name) => ({ name, text: readFileSync(join(directory, name), 'utf8') }));
 }

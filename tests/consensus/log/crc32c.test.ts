@@ -15,8 +15,8 @@ describe('crc32c', () => {
     assert.equal(crc32c(Buffer.from('123456789')), 0xe3069283);
   });
 
-  it('is the same in pieces as in one', () => {
-    fc.assert(
+  it('is the same in pieces as in one', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), fc.nat(200), (bytes, at) => {
         const cut = Math.min(at, bytes.length);
         const first = crc32c(bytes, 0, cut);

@@ -161,7 +161,7 @@ describe('what a replica starts from', () => {
 });
 
 describe('a change of the configuration', () => {
-  it('survives being written and read', () => {
+  it('survives being written and read', async () => {
     const step = fc.record(
       {
         type: fc.constantFrom('add-voter' as const, 'add-learner' as const, 'remove' as const),
@@ -177,7 +177,7 @@ describe('a change of the configuration', () => {
       },
       { noNullPrototype: true },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(change, (value: ConfChange) => {
         assert.deepEqual(decodeConfChange(encodeConfChange(value)), value);
       }),
@@ -187,11 +187,11 @@ describe('a change of the configuration', () => {
 });
 
 describe('the log in memory', () => {
-  it('marks entries stable only if no pending write will overwrite them', () => {
+  it('marks entries stable only if no pending write will overwrite them', async () => {
     // A model of the disk: writes in order, each overwriting from its first entry on.
     const cut = fc.record({ back: fc.nat(3), count: fc.integer({ min: 1, max: 3 }) });
     const action = fc.oneof(cut, fc.constant('take' as const), fc.constant('written' as const));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
         const log = createRaftLog({ index: 0, term: 0 }, []);
         const disk = new Map<number, number>();

@@ -1,7 +1,7 @@
 // The encoding of entries that are sent to other replicas.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   createEntryPacker,
   packEntries,
@@ -20,8 +20,8 @@ const plain = (entries: readonly Entry[]) =>
   entries.map(({ data, ...rest }) => ({ ...rest, data: [...data] }));
 
 describe('packed entries', () => {
-  it('come out as they went in', () => {
-    fc.assert(
+  it('come out as they went in', async () => {
+    await fc.assert(
       fc.property(fc.nat(2 ** 40), fc.array(anyEntry), (firstIndex, list) => {
         const entries = from(firstIndex, list);
         assert.deepEqual(plain(unpackEntries(packEntries(entries), firstIndex)), plain(entries));

@@ -3,7 +3,7 @@
 
 import type { Sender } from '../../../consensus/replica/protocol.ts';
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { replicaProtocol } from '../../../consensus/replica/replica-protocol.ts';
 import { formatAddress, receiverChecksOf } from '../../../runtime/index.ts';
 import { pass, settled, until } from './zone-steps.ts';
@@ -97,7 +97,7 @@ describe('a replica and a peer that lies', () => {
 
   it('survives any malformed Raft message', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(broken, { maxLength: 4 }), async (messages) => {
+      fc.property(fc.array(broken, { maxLength: 4 }), async (messages) => {
         const to = senders.get('a')!.replica;
         const addressed = messages.map((message) => ({ to, ...message }));
         deliver('liar', { type: 'raft', from: liar, messages: addressed });
@@ -109,9 +109,9 @@ describe('a replica and a peer that lies', () => {
     assert.ok(victim.system.counters().living > 0);
   });
 
-  it('has a schema that rejects all malformed messages and never throws', () => {
+  it('has a schema that rejects all malformed messages and never throws', async () => {
     const types = ['raft', 'hand-over', 'refused', 'join', 'renew', 'snapshot-chunk', 'toString'];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.constantFrom(...types),
         junk,

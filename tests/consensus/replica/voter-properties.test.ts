@@ -71,7 +71,7 @@ function settle(world: VoterWorld, inspect: (step: Step) => void = () => undefin
   assert.fail(`voters still change after ${stepsMax} steps: ${JSON.stringify(world.voters())}`);
 }
 
-const holds = (inspect: (step: Step) => void, maxVoters?: number): void =>
+const holds = (inspect: (step: Step) => void, maxVoters?: number): Promise<void> =>
   fc.assert(
     fc.property(happenings, (script) => {
       settle(play(script, inspect, maxVoters), inspect);
@@ -93,16 +93,16 @@ const reserve = (step: Step, voters: readonly number[]): number => {
 };
 
 describe('voter selection, whatever happens', function () {
-  it('keeps the number of voters odd and within its limit', () => {
-    holds(({ after }) => {
+  it('keeps the number of voters odd and within its limit', async () => {
+    await holds(({ after }) => {
       assert.equal(after.length % 2, 1);
       assert.ok(after.length <= voterLimits.maxVoters);
     });
   });
 
-  it('goes to seven voters only when told to', () => {
+  it('goes to seven voters only when told to', async () => {
     let most = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(happenings, (script) => {
         play(script, ({ after }) => (most = Math.max(most, after.length)), VOTERS_LIMIT);
       }),
@@ -111,20 +111,20 @@ describe('voter selection, whatever happens', function () {
     assert.equal(most, VOTERS_LIMIT);
   });
 
-  it('shrinks only when a voter has left', () => {
-    holds((step) => {
+  it('shrinks only when a voter has left', async () => {
+    await holds((step) => {
       const byId = known(step);
       const hasLeaver = step.before.some((id) => !byId.has(id));
       assert.ok(step.after.length >= step.before.length || hasLeaver);
     });
   });
 
-  it('never makes a quorum harder to reach', () => {
-    holds((step) => assert.ok(reserve(step, step.after) >= reserve(step, step.before)));
+  it('never makes a quorum harder to reach', async () => {
+    await holds((step) => assert.ok(reserve(step, step.after) >= reserve(step, step.before)));
   });
 
-  it('gives a vote only to learners that are alive and caught up', () => {
-    holds((step) => {
+  it('gives a vote only to learners that are alive and caught up', async () => {
+    await holds((step) => {
       for (const id of step.change.promote) {
         const candidate = known(step).get(id)!;
         assert.ok(lives(candidate) && candidate.caughtUp);
@@ -132,8 +132,8 @@ describe('voter selection, whatever happens', function () {
     });
   });
 
-  it('takes the vote of the living one at a time, and that of the leader only when it leaves or is cordoned alone', () => {
-    holds((step) => {
+  it('takes the vote of the living one at a time, and that of the leader only when it leaves or is cordoned alone', async () => {
+    await holds((step) => {
       const byId = known(step);
       const demoted = step.change.demote.filter((id) => lives(byId.get(id)!));
       const isSmaller = step.after.length < step.before.length;
@@ -144,16 +144,16 @@ describe('voter selection, whatever happens', function () {
     });
   });
 
-  it('always has a full peer among the voters', () => {
-    holds((step) => {
+  it('always has a full peer among the voters', async () => {
+    await holds((step) => {
       const byId = known(step);
       // One that leaves still counts: it was let in as a full peer or is not alone.
       assert.ok(step.after.some((id) => byId.get(id)?.isWitness !== true));
     });
   });
 
-  it('keeps no dead or lost voter while a full learner could replace it', () => {
-    fc.assert(
+  it('keeps no dead or lost voter while a full learner could replace it', async () => {
+    await fc.assert(
       fc.property(happenings, (script) => {
         const world = play(script, () => undefined);
         settle(world);
@@ -170,8 +170,8 @@ describe('voter selection, whatever happens', function () {
     );
   });
 
-  it('ends up in as many domains as there are seats or domains, when all are well', () => {
-    fc.assert(
+  it('ends up in as many domains as there are seats or domains, when all are well', async () => {
+    await fc.assert(
       fc.property(happenings, (script) => {
         const world = play(script, () => undefined);
         for (let at = 0; at <= 2 * peersMax; at++) world.happen({ type: 'return', at });

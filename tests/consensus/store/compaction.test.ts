@@ -45,9 +45,9 @@ describe('compaction', () => {
     assert.deepEqual(compactionsDue(historyOf(27, 27 + 64, mebibyte), 0), []);
   });
 
-  it('bounds what is kept, whatever is written, and never goes back or too far at once', () => {
+  it('bounds what is kept, whatever is written, and never goes back or too far at once', async () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 3_000 }), { maxLength: 4_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, fc.nat(500), (kibibytes, compacted) => {
         const bytes = kibibytes.map((size) => size * 1_024);
         const sum = (all: readonly number[]) => all.reduce((a, b) => a + b, 0);
@@ -74,10 +74,10 @@ describe('compaction', () => {
 });
 
 describe('the size of a store', () => {
-  it('is what is there, and what was replaced since the compacted revision, through snapshots too', () => {
+  it('is what is there, and what was replaced since the compacted revision, through snapshots too', async () => {
     const sum = (all: Iterable<{ key: string; value: string }>) =>
       [...all].reduce((total, kv) => total + weightOf(kv), 0);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(anyTransaction, { maxLength: 30 }), fc.nat(30), (transactions, back) => {
         const driver = createDriver();
         const replaced: number[] = [];

@@ -22,8 +22,8 @@ const step = fc.constantFrom<Step>(
 const lock = '/skein/duties/scheduler';
 
 describe('a fencing token', () => {
-  it('grows with every holder, keeps while one holds, and lets only its holder write', () => {
-    fc.assert(
+  it('grows with every holder, keeps while one holds, and lets only its holder write', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         let driver = createDriver();
         const tokens: number[] = [];

@@ -27,8 +27,8 @@ const anyStep: fc.Arbitrary<Step> = fc.oneof(
 const last = '\uffff';
 
 describe('the store', () => {
-  it('answers as a model that keeps a whole copy of every revision', function () {
-    fc.assert(
+  it('answers as a model that keeps a whole copy of every revision', async function () {
+    await fc.assert(
       fc.property(fc.array(anyStep, { maxLength: 40 }), (steps) => {
         let driver = createDriver();
         const naive = createNaiveStore();
@@ -75,8 +75,8 @@ describe('the store', () => {
     );
   });
 
-  it('has the same state wherever it was copied on the way', () => {
-    fc.assert(
+  it('has the same state wherever it was copied on the way', async () => {
+    await fc.assert(
       fc.property(
         fc.array(anyStep, { maxLength: 25 }),
         fc.array(anyStep, { maxLength: 25 }),

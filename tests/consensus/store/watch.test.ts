@@ -188,9 +188,9 @@ describe('a watch', () => {
     assert.deepEqual(seen.revisions, []);
   });
 
-  it('sees exactly what its range had, whenever and wherever it begins', () => {
+  it('sees exactly what its range had, whenever and wherever it begins', async () => {
     const bounds = fc.constantFrom('', 'a', 'a\0', 'a/c', 'b', 'b\0', '\uffff');
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(anyTransaction, { maxLength: 30 }),
         fc.array(fc.tuple(bounds, bounds, fc.nat(30), fc.nat(30)), { maxLength: 6 }),
@@ -235,10 +235,10 @@ describe('a watch', () => {
 });
 
 describe('an index of intervals', () => {
-  it('finds the same ranges as looking at each of them, as they come and go', () => {
+  it('finds the same ranges as looking at each of them, as they come and go', async () => {
     const bound = fc.string({ unit: fc.constantFrom('a', 'b', 'c'), maxLength: 3 });
     const range = fc.record({ from: bound, end: bound });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(range, { maxLength: 40 }), fc.nat(5), bound, (ranges, every, key) => {
         const index = createIntervalIndex();
         for (const each of ranges) index.add(each);
@@ -253,7 +253,7 @@ describe('an index of intervals', () => {
     );
   });
 
-  it('ends a prefix where the next key that does not start with it begins, in text that can be written', () => {
+  it('ends a prefix where the next key that does not start with it begins, in text that can be written', async () => {
     assert.equal(prefixEnd('/a/'), '/a0');
     assert.equal(prefixEnd(''), '\uffff');
     const odd = fc.constantFrom(
@@ -268,7 +268,7 @@ describe('an index of intervals', () => {
     const text = fc
       .array(odd, { minLength: 1, maxLength: 3 })
       .map((characters) => characters.join(''));
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (prefix, key) => {
         fc.pre(!key.startsWith('\uffff'));
         const end = prefixEnd(prefix);

@@ -1,7 +1,7 @@
 // A sealed datagram can be opened once, unmodified, and only by the other end of the same link.
 
 import { deepEqual, equal, notDeepEqual, ok } from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { deriveLinkKeys } from '../../../mesh/datagram/datagram-cipher.ts';
 import { REPLAY_WINDOW, createReplayWindow } from '../../../mesh/datagram/replay-window.ts';
 import {
@@ -20,8 +20,8 @@ const plainOf = (opened: Opened | string): Buffer | string =>
 describe('a sealed datagram', () => {
   const { a, b } = linkKeys('one link');
 
-  it('opens at the other end, in any order, each once', () => {
-    fc.assert(
+  it('opens at the other end, in any order, each once', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 200 }), { minLength: 1, maxLength: 40 }),
         fc.array(fc.nat(), { maxLength: 80 }),
@@ -41,10 +41,10 @@ describe('a sealed datagram', () => {
     );
   });
 
-  it('does not open once any bit of it was changed, and then still opens as it was', () => {
+  it('does not open once any bit of it was changed, and then still opens as it was', async () => {
     const sealer = createSealer(a.out);
     const opener = createOpener(b.in);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), fc.nat(), (plain, pick) => {
         const sealed = sealer.seal(plain)!;
         const changed = Buffer.from(sealed);
@@ -100,12 +100,12 @@ describe('a sealed datagram', () => {
 });
 
 describe('a replay window', () => {
-  it('accepts what a list of all counters would, within its reach', () => {
+  it('accepts what a list of all counters would, within its reach', async () => {
     const step = fc.oneof(
       fc.integer({ min: -REPLAY_WINDOW - 40, max: 70 }),
       fc.integer({ min: 1, max: 3 * REPLAY_WINDOW }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 200 }), (steps) => {
         const window = createReplayWindow();
         const marked = new Set<number>();

@@ -1,7 +1,7 @@
 // A lane that switches between its stream and dedicated connections loses, duplicates and reorders nothing.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createSeededRandom } from '../../../runtime/index.ts';
 import { frameOf, simulateExpress } from './simulated-dedicated.ts';
 import type { End, SimulatedExpress } from './simulated-dedicated.ts';
@@ -17,7 +17,7 @@ const settle = (world: SimulatedExpress): void => {
 const LONG = 20;
 
 describe('a lane with a dedicated connection', () => {
-  it('carries every frame once and in order, whenever connections open, break and stand still', () => {
+  it('carries every frame once and in order, whenever connections open, break and stand still', async () => {
     let carried = 0;
     const run = (seed: number): void => {
       const random = createSeededRandom(`express ${seed}`);
@@ -48,7 +48,7 @@ describe('a lane with a dedicated connection', () => {
       }
       carried += world.carried();
     };
-    fc.assert(fc.property(fc.nat(), run), { numRuns: 300 });
+    await fc.assert(fc.property(fc.nat(), run), { numRuns: 300 });
     ok(carried > 0, 'no connection carried anything');
   });
 

@@ -1,7 +1,7 @@
 // Facts: the newest version wins, whatever the route and order of arrival, and no peer can speak for another.
 
 import { deepEqual, equal, notDeepEqual, ok } from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { ALL_BUCKETS } from '../../../mesh/bucket-hash.ts';
 import { createFacts, type Facts } from '../../../mesh/facts/facts.ts';
 import type { NodeFacts } from '../../../mesh/mesh.ts';
@@ -242,8 +242,8 @@ describe('facts of four peers and a liar', () => {
     return delta;
   };
 
-  it('become those of their origins, whoever gossips with whom, with losses, in pieces, and never a lie', () => {
-    fc.assert(
+  it('become those of their origins, whoever gossips with whom, with losses, in pieces, and never a lie', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 80 }), (steps) => {
         const peers = ['p0', 'p1', 'p2', 'p3'].map((peer) => factsOf(peer));
         const received: FactsDelta[] = [];

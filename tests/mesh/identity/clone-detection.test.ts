@@ -1,7 +1,7 @@
 // Detects two processes with one identity, from signed statements that a third peer passes on.
 
 import { deepEqual, equal } from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { createCloneDetector } from '../../../mesh/identity/clone-detection.ts';
 import type { IncarnationClaim, CloneDetector } from '../../../mesh/identity/clone-detection.ts';
 import { createPeerSigner, generateIdentity } from '../../../mesh/index.ts';
@@ -21,10 +21,10 @@ function processOf(startedMs: number, of = identity): Process {
 }
 
 describe('a process that learns of another with its identity', () => {
-  it('detects the clone as soon as the clone knows of it, in any order of claims', () => {
+  it('detects the clone as soon as the clone knows of it, in any order of claims', async () => {
     // Each entry: who is heard by the other, and how many words ago that was said.
     const course = fc.array(fc.tuple(fc.boolean(), fc.nat(5)), { maxLength: 30 });
-    fc.assert(
+    await fc.assert(
       fc.property(course, (received) => {
         const both = [processOf(1.5), processOf(2.25)] as const;
         const said: readonly IncarnationClaim[][] = both.map(({ life }) => [life.word()]);

@@ -1,7 +1,7 @@
 // Frames and envelopes: what goes in comes out, however it is cut, and nonsense is an error and not a crash.
 
 import { deepEqual, equal, ok, throws } from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeEnvelope, encodeEnvelope } from '../../../mesh/messages/envelope.ts';
 import { createFrameReader, framed, joinedFrames } from '../../../mesh/messages/framing.ts';
 import { decodeGossip, decodeHint, encodeGossip } from '../../../mesh/gossip-message.ts';
@@ -17,8 +17,8 @@ const refTo = (address: string): ActorRef<never> => ({
 });
 
 describe('framing', () => {
-  it('gives back the frames, however the bytes are cut', () => {
-    fc.assert(
+  it('gives back the frames, however the bytes are cut', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 10 }),
         fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 30 }),
@@ -43,9 +43,9 @@ describe('framing', () => {
     );
   });
 
-  it('joins frames, small and large, to the same bytes as one after the other', () => {
+  it('joins frames, small and large, to the same bytes as one after the other', async () => {
     const sizes = fc.array(fc.constantFrom(0, 1, 300, 8_191, 8_192, 20_000), { maxLength: 12 });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, (lengths) => {
         const frames = lengths.map((length, i) => new Uint8Array(length).fill(i + 1));
         const joined = Buffer.concat(joinedFrames(frames));
@@ -126,8 +126,8 @@ describe('an envelope', () => {
     equal(encodeEnvelope('q', to, deep).ok, false);
   });
 
-  it('of random bytes is an error and never a crash', () => {
-    fc.assert(
+  it('of random bytes is an error and never a crash', async () => {
+    await fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 200 }),
         fc.constantFrom(0, 1, 2, 0x11),

@@ -76,17 +76,15 @@ export const requested = (
 
 /** The pods that may be evicted, in order. */
 export function evictionOrder(pods: readonly UsingPod[], resource: Resource): readonly UsingPod[] {
-  return (
-    pods
-      .filter(({ pod }) => !isCritical(pod))
-      .map((using) => evictionRankOf(using, resource))
-      // Evicting a pod that uses none of the resource does not help. Pids are exempt from this filter, as not every
-      // engine counts them.
-      .filter(({ used }) => used > 0 || resource === 'pids')
-      .sort(
-        (a, b) =>
-          Number(b.isBeyond) - Number(a.isBeyond) || a.priority - b.priority || b.beyond - a.beyond,
-      )
-      .map(({ using }) => using)
-  );
+  return pods
+    .filter(({ pod }) => !isCritical(pod))
+    .map((using) => evictionRankOf(using, resource))
+    // Evicting a pod that uses none of the resource does not help. Pids are exempt from this filter, as not every
+    // engine counts them.
+    .filter(({ used }) => used > 0 || resource === 'pids')
+    .sort(
+      (a, b) =>
+        Number(b.isBeyond) - Number(a.isBeyond) || a.priority - b.priority || b.beyond - a.beyond,
+    )
+    .map(({ using }) => using);
 }

@@ -1,6 +1,5 @@
 // Lists the ports that are reachable from outside the cluster, and finds databases among them.
 
-import { groupBy } from '../../../../runtime/index.ts';
 import type { CheckResult } from '../../../objects/health/finding.ts';
 import type { Check, Examination, ExaminedPeer } from '../examination.ts';
 import { databaseOf, type PublishedPort } from '../published-ports.ts';
@@ -47,7 +46,7 @@ export function exposedPorts({ peers, published = [] }: Examination): readonly E
       isRestricted: false,
     })),
   );
-  const groups = groupBy(
+  const groups = Map.groupBy(
     [...ofWorkloads, ...ofPeers],
     ({ owner, protocol, port }) => `${owner} ${protocol} ${port}`,
   );
@@ -63,7 +62,7 @@ export const databaseCheck: Check = ({ peers, published = [] }) => {
     .filter((one) => databaseOf(one) !== undefined)
     .map((one) => ({ ...one, at: peers.filter((peer) => accessAt(peer, one) === 'open') }))
     .filter(({ at }) => at.length > 0);
-  return [...groupBy(open, ({ owner }) => owner)].map(([owner, all]): CheckResult => {
+  return [...Map.groupBy(open, ({ owner }) => owner)].map(([owner, all]): CheckResult => {
     const ports = [...new Set(all.map(({ port }) => port))];
     const at = [...new Set(all.flatMap((one) => one.at))];
     const deny = at.every(({ machine }) => machine?.firewall?.kind === 'ufw')

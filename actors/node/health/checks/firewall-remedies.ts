@@ -1,7 +1,5 @@
 // The commands that open ports, for the firewall that a machine has.
 
-import { groupBy } from '../../../../runtime/index.ts';
-
 /** A port, or a range such as `7480-7482`. */
 export interface PortOpening {
   readonly ports: string;
@@ -28,7 +26,7 @@ export function openingRemedy(
   openings: readonly PortOpening[],
 ): string {
   const each = (text: (ports: readonly string[], protocol: string) => string): readonly string[] =>
-    [...groupBy(openings, ({ protocol }) => protocol)].map(([protocol, all]) =>
+    [...Map.groupBy(openings, ({ protocol }) => protocol)].map(([protocol, all]) =>
       text(
         all.map(({ ports }) => ports),
         protocol,

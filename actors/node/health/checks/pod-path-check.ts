@@ -1,6 +1,5 @@
 // Finds pairs of machines whose pods cannot exchange MTU-sized packets, or can do so only through the mesh.
 
-import { groupBy } from '../../../../runtime/index.ts';
 import type { CheckResult } from '../../../objects/health/finding.ts';
 import type { Check } from '../examination.ts';
 import type { MachineSurvey } from '../machine-survey.ts';
@@ -15,7 +14,9 @@ type Machines = ReadonlyMap<string, MachineSurvey | undefined>;
 /** Firewalls deny incoming traffic by default, including traffic from the pod network's links. */
 function openPorts(machines: Machines, names: readonly string[], port = DEFAULT_PORT): string {
   const openings = [{ ports: `${port}-${port + 2}`, protocol: 'udp' }] as const;
-  const remedies = groupBy(names.toSorted(), (name) => openingRemedy(machines.get(name), openings));
+  const remedies = Map.groupBy(names.toSorted(), (name) =>
+    openingRemedy(machines.get(name), openings),
+  );
   return [...remedies].map(([remedy, at]) => `on ${listText(at)}: ${remedy}`).join('; ');
 }
 

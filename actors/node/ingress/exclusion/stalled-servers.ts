@@ -1,6 +1,5 @@
 // Finds the servers of the proxy that have stopped answering while others answer. Pure.
 
-import { groupBy } from '../../../../runtime/index.ts';
 import type { ServerActivity } from '../proxy-activity.ts';
 
 /** A server has stalled when it has answered none of so many requests for so long. */
@@ -27,7 +26,7 @@ export function findStalled(
 ): { readonly marks: ServerMarks; readonly stalled: readonly ServerActivity[] } {
   const marks = new Map<string, Mark>();
   const stalled: ServerActivity[] = [];
-  for (const all of groupBy(servers, ({ section }) => section).values()) {
+  for (const all of Map.groupBy(servers, ({ section }) => section).values()) {
     const answeredByAll = all.reduce((sum, { answered }) => sum + answered, 0);
     for (const server of all.filter(({ isInUse }) => isInUse)) {
       const { section, slot, address, sent, answered } = server;

@@ -1,6 +1,5 @@
 // Which replica, version, machine or path fares worse than the others. Pure.
 
-import { groupBy } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Subject } from '../../../objects/health/finding.ts';
 import { deleteRemedy, runRemedy } from '../symptoms/remedies.ts';
@@ -105,7 +104,7 @@ export function replicaDifference(
   const alone = (replica: Replica, others: readonly Replica[]): boolean =>
     requestsOf([replica]) < REQUESTS_LIMIT || contrast([replica], others) !== undefined;
   for (const { keyOf, least, observe } of GROUPINGS) {
-    for (const [key, some] of groupBy(replicas, keyOf)) {
+    for (const [key, some] of Map.groupBy(replicas, keyOf)) {
       const others = replicas.filter((replica) => keyOf(replica) !== key);
       const how = some.length >= least ? contrast(some, others) : undefined;
       // One bad pod does not make its version or its machine bad.
@@ -122,7 +121,7 @@ export function pathDifference(paths: readonly string[]): readonly Observation[]
   if (paths.length < REQUESTS_LIMIT) return [];
   for (const depth of [3, 2, 1]) {
     const prefixOf = (path: string): string => path.split('/', depth + 1).join('/');
-    for (const [prefix, { length }] of groupBy(paths, prefixOf)) {
+    for (const [prefix, { length }] of Map.groupBy(paths, prefixOf)) {
       if (prefix !== '/' && length >= PATH_SHARE * paths.length)
         return [
           {

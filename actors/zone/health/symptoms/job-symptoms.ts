@@ -70,14 +70,10 @@ function runningProblems(job: Job, seen: Observations): readonly Problem[] {
       : pods
           .slice(0, SAMPLE_LIMIT)
           .flatMap((pod) => [...podProblems(owner, pod, seen), ...unendingProblems(owner, pod)]);
-  return (
-    problems
-      // The pod of a Job need not be ready, for example while one of its containers has finished.
-      .filter(({ rule, machines, causes }) => rule !== 'too-few-pods' || !machines || causes)
-      .map((problem) =>
-        problem.impact === 'outage' ? { ...problem, impact: 'degraded' } : problem,
-      )
-  );
+  return problems
+    // The pod of a Job need not be ready, for example while one of its containers has finished.
+    .filter(({ rule, machines, causes }) => rule !== 'too-few-pods' || !machines || causes)
+    .map((problem) => (problem.impact === 'outage' ? { ...problem, impact: 'degraded' } : problem));
 }
 
 function failure(job: Job, owner: Subject, seen: Observations): readonly Problem[] {

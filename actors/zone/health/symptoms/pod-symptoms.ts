@@ -244,16 +244,12 @@ export function podProblems(owner: Subject, pod: Pod, seen: Observations): reado
       return [...(wasUnreadyFirst(pod, seen) ? causes : own), waiting];
     return causes.some(({ impact }) => impact === 'outage') ? causes : [waiting, ...causes];
   };
-  return (
-    found()
-      .flatMap((problem) => problem ?? [])
-      .filter(({ untilMs = Infinity }) => seen.nowMs < untilMs)
-      .map((problem) => (node === '' ? problem : { ...problem, machines: [node] }))
-      // Only a program that has run, and so has a log, can have failed for a dependency.
-      .map((problem) =>
-        problem.log === undefined ? problem : withDependencies(problem, pod, seen),
-      )
-  );
+  return found()
+    .flatMap((problem) => problem ?? [])
+    .filter(({ untilMs = Infinity }) => seen.nowMs < untilMs)
+    .map((problem) => (node === '' ? problem : { ...problem, machines: [node] }))
+    // Only a program that has run, and so has a log, can have failed for a dependency.
+    .map((problem) => (problem.log === undefined ? problem : withDependencies(problem, pod, seen)));
 }
 
 /** A pod without a workload, or one that a user asks about. */

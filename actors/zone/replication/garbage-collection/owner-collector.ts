@@ -8,14 +8,12 @@ import type { OwnerReference } from 'kubernetes-types/meta/v1.d.ts';
 import { NO_PLAN, type Controller, type Moment, type Plan } from '../../duties/controller.ts';
 import { burstOf } from '../../duties/plan-size.ts';
 import { deletionOf, isEnding, withoutFinalizer } from '../../../objects/finalizers.ts';
-import type { KindId, KubernetesObject, ObjectTypes, Stored } from '../../../kinds/kinds.ts';
+import type { KindId, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import type { ObjectChange, ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { podDeletion } from '../../../objects/containers/pod-deletion.ts';
 
 const FOREGROUND = 'foregroundDeletion';
 const ORPHAN = 'orphan';
-
-type Anything = ObjectTypes[KindId];
 
 /**
  * Whether the owner still exists. Owners of unknown kinds count as existing, because keeping an object is safer than
@@ -60,7 +58,7 @@ function foreground(view: ObjectView, kind: KindId, owner: KubernetesObject, now
       );
       if (staying.length > 0) {
         const metadata = { ...dependent.object.metadata, ownerReferences: staying };
-        const object = { ...dependent.object, metadata } as Anything;
+        const object = { ...dependent.object, metadata };
         return { type: 'update', kind: dependent.kind, object };
       }
       // A dependent that has dependents of its own is deleted in the foreground too. Pods have none.
@@ -81,7 +79,7 @@ function orphan(view: ObjectView, kind: KindId, owner: KubernetesObject): Plan {
   const freed = dependents.map(({ kind, object }): ObjectWrite => {
     const ownerReferences = object.metadata.ownerReferences?.filter((one) => one.uid !== uid);
     const metadata = { ...object.metadata, ownerReferences: ownerReferences ?? [] };
-    return { type: 'update', kind, object: { ...object, metadata } as Anything };
+    return { type: 'update', kind, object: { ...object, metadata } };
   });
   // Changes of the remaining dependents do not trigger this key, so it is reconciled again at once.
   return { ...burstOf(freed), requeueAfterMs: 0 };
@@ -96,7 +94,7 @@ function orphaned(view: ObjectView, kind: KindId, object: KubernetesObject, nowM
   }
   if (left.length === 0) return { writes: [deletion(kind, object, nowMs)] };
   const metadata = { ...object.metadata, ownerReferences: left };
-  const write: ObjectWrite = { type: 'update', kind, object: { ...object, metadata } as Anything };
+  const write: ObjectWrite = { type: 'update', kind, object: { ...object, metadata } };
   return { writes: [write] };
 }
 
@@ -111,7 +109,7 @@ export function reconcileOwnership(view: ObjectView, key: string, moment: Moment
     if (finalizers.includes(ORPHAN)) return orphan(view, kind, object);
     // The last finalizer was removed, but the object still exists. Pods are excepted, as they end on their nodes.
     const isOver = finalizers.length === 0 && kind !== 'Pod' && kind !== 'Namespace';
-    return isOver ? { writes: [{ type: 'delete', kind, object: object as Anything }] } : NO_PLAN;
+    return isOver ? { writes: [{ type: 'delete', kind, object }] } : NO_PLAN;
   }
   return orphaned(view, kind, object, moment.nowMs);
 }

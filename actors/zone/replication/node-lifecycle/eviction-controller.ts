@@ -217,7 +217,7 @@ function unchangedNode(name: string, records: StoreView): Compare {
 }
 
 const changed = (pod: Stored<'Pod'>, next: ObjectWrite['object']): readonly ObjectWrite[] =>
-  pod === next || sameJson(pod, next) ? [] : [{ type: 'update', kind: 'Pod', object: next as Pod }];
+  pod === next || sameJson(pod, next) ? [] : [{ type: 'update', kind: 'Pod', object: next }];
 
 const uidOf = (pod: Stored<'Pod'>): string => pod.metadata.uid;
 

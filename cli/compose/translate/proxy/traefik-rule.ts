@@ -1,6 +1,5 @@
 // Parses the rule of a Traefik router into alternatives, each with one host and one path. Pure.
 
-import { groupBy } from '../../../../runtime/index.ts';
 import type { Route } from '../route.ts';
 import { ANY_HOST } from './proxy-routes.ts';
 
@@ -36,7 +35,7 @@ function both(one: RuleMatch, other: RuleMatch): RuleMatch {
 
 /** Traefik 3 writes several ranges as `ClientIP(a) || ClientIP(b)`. They become one allow list. */
 function mergeAllowLists(all: readonly RuleMatch[]): readonly RuleMatch[] {
-  const groups = groupBy(all, ({ host, path, match, condition }) =>
+  const groups = Map.groupBy(all, ({ host, path, match, condition }) =>
     JSON.stringify([host, path, match, condition]),
   );
   return [...groups.values()].map(

@@ -8,7 +8,8 @@ import { usersOf } from '../../application/edits.ts';
 import { objectsOf, type Application } from '../../applications.ts';
 import { plural } from '../../health.ts';
 import type { AnyObject } from '../../objects.ts';
-import { objectLink, workloadLink } from '../../route.ts';
+import { workloadLink } from '../../route.ts';
+import { ObjectLink } from '../object-link.tsx';
 import type { Cluster } from '../cluster.ts';
 import { usePolledItems } from '../live.ts';
 import { EVERYTHING, Links, Table } from '../resources/table.tsx';
@@ -72,7 +73,7 @@ function Sources({ cluster, application, kind }: Props & { kind: 'ConfigMap' | '
         [
           'Name',
           ({ source: { name } }) =>
-            kind === 'Secret' ? name : <a href={objectLink(kind, namespace, name)}>{name}</a>,
+            kind === 'Secret' ? name : <ObjectLink kind={kind} namespace={namespace} name={name} />,
           ({ source }) => source.name,
         ],
         ['Used by', ({ users }) => <Links to={users} />, ({ users }) => users[0]?.name],

@@ -13,6 +13,7 @@ import {
 } from '../../application/configuration.ts';
 import { plainText } from '../../plain-text.ts';
 import { objectLink } from '../../route.ts';
+import { ObjectLink } from '../object-link.tsx';
 import type { Workload } from '../../workloads.ts';
 import { ask } from '../ask.ts';
 import { ImageForm, KeyForm, Opener, VariableForm } from './edit-forms.tsx';
@@ -169,7 +170,7 @@ export function Configuration({ workload, neighbours }: Props): VNode {
   };
   const showSource = (source: Source): VNode => {
     if (source.kind === 'Secret') return <span>Secret {source.name}</span>;
-    const link = <a href={objectLink(source.kind, namespace, source.name)}>{source.name}</a>;
+    const link = <ObjectLink kind={source.kind} namespace={namespace} name={source.name} />;
     return source.kind === 'ConfigMap' ? (
       <span>ConfigMap {link}</span>
     ) : (

@@ -108,7 +108,7 @@ function extensionsOf({ label, onChange, original }: Props): Extension {
 export function Editor(props: Props): VNode {
   const { text, reveal, onChange } = props;
   const host = useRef<HTMLDivElement>(null);
-  const view = useRef<EditorView>();
+  const view = useRef<EditorView | undefined>(undefined);
   useEffect(() => {
     // In a shadow root CodeMirror uses a constructed style sheet, which the Content Security Policy allows.
     const root = host.current!.attachShadow({ mode: 'open' });

@@ -8,7 +8,8 @@ import { eventsAbout, type ShownEvent } from '../../events.ts';
 import { targetText } from '../../findings.ts';
 import { plural } from '../../health.ts';
 import { restartsOf } from '../../pod-state.ts';
-import { apiPath, objectLink, workloadLink } from '../../route.ts';
+import { apiPath, workloadLink } from '../../route.ts';
+import { ObjectLink } from '../object-link.tsx';
 import { portTexts } from '../../services.ts';
 import type { Gateway, HttpRoute, ServedUrl } from '../../urls.ts';
 import type { Workload } from '../../workloads.ts';
@@ -62,9 +63,9 @@ function Addresses({ of, namespace }: { of: Reachability; namespace: string }): 
             ) : (
               <span class="app-url">{url}</span>
             )}
-            <a class="app-aside" href={objectLink(kind, namespace, name)}>
+            <ObjectLink class="app-aside" kind={kind} namespace={namespace} name={name}>
               {kind === 'Service' ? 'Load balancer' : kind} {name}
-            </a>
+            </ObjectLink>
           </li>
         ))}
         {of.services.map((service) => {
@@ -75,9 +76,9 @@ function Addresses({ of, namespace }: { of: Reachability; namespace: string }): 
                 {name}.{namespace}{' '}
                 <span class="soft">in the cluster, port {portTexts(service).join(', ')}</span>
               </span>
-              <a class="app-aside" href={objectLink('Service', namespace, name)}>
+              <ObjectLink class="app-aside" kind="Service" namespace={namespace} name={name}>
                 Service {name}
-              </a>
+              </ObjectLink>
             </li>
           );
         })}
@@ -98,7 +99,7 @@ function Pods({ workload, nowMs }: { workload: Workload; nowMs: number }): VNode
             <li key={name} class="app-marked">
               <HealthMark of={state.health} isSaid />
               <div>
-                <a href={objectLink('Pod', namespace, name)}>{name}</a>
+                <ObjectLink kind="Pod" namespace={namespace} name={name} />
                 <p class="soft">
                   {state.word}
                   {node !== '' && ` on ${node}`}

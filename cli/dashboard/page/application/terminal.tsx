@@ -12,7 +12,7 @@ const KEYS = { Esc: '\u001B', Tab: '\t', 'Ctrl-C': '\u0003', '↑': '\u001B[A', 
 
 function Session({ target, onEnd }: { target: ShellTarget; onEnd: (why: string) => void }): VNode {
   const box = useRef<HTMLDivElement>(null);
-  const shell = useRef<Shell>();
+  const shell = useRef<Shell | undefined>(undefined);
   useEffect(() => {
     shell.current = openShell(box.current!, target, onEnd);
     box.current!.parentElement!.scrollIntoView({ block: 'nearest' });

@@ -6,7 +6,6 @@ import { priceText, sumOf } from '../../amounts.ts';
 import type { InstantAnswer } from '../../disks.ts';
 import { DISK_INTERVAL_MS, MACHINE_DISKS_PATH, machineDisks } from '../../disks.ts';
 import { capacityText } from '../../machines.ts';
-import { groupBy } from '../../../../runtime/group-by.ts';
 import { densityOf, type MapPod } from '../../map/cluster-map.ts';
 import { nextMapState, type MapState } from '../../map/map-state.ts';
 import { moveTexts } from '../../map/pod-moves.ts';
@@ -87,7 +86,7 @@ interface LegendProps {
 /** The largest workloads. A button highlights the pods of one. */
 function Legend({ pods, drawing, onChoose }: LegendProps): VNode {
   const present = pods.filter(({ state }) => state !== 'lost');
-  const groups = [...groupBy(present, ({ workload }) => idOf(workload))]
+  const groups = [...Map.groupBy(present, ({ workload }) => idOf(workload))]
     .sort(([, a], [, b]) => b.length - a.length)
     .slice(0, LEGEND_LIMIT);
   const labelOf = ({ namespace, name }: MapPod['workload']): string =>

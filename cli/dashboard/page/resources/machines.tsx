@@ -7,7 +7,8 @@ import type { DiskOf, InstantAnswer } from '../../disks.ts';
 import { DISK_INTERVAL_MS, MACHINE_DISKS_PATH, machineDisks } from '../../disks.ts';
 import { capacityText, type Machine } from '../../machines.ts';
 import { hasEnded, restartsOf } from '../../pod-state.ts';
-import { aboutLink, logsLink, objectLink } from '../../route.ts';
+import { aboutLink, logsLink } from '../../route.ts';
+import { ObjectLink } from '../object-link.tsx';
 import { isInZone } from '../../zones.ts';
 import type { Cluster } from '../cluster.ts';
 import { usePolled } from '../live.ts';
@@ -233,7 +234,7 @@ export function MachineDetails({
             'Name',
             ({ name: pod, workload: { namespace } }) => (
               <>
-                <a href={objectLink('Pod', namespace, pod)}>{pod}</a>{' '}
+                <ObjectLink kind="Pod" namespace={namespace} name={pod} />{' '}
                 <span class="soft">{namespace}</span>
               </>
             ),

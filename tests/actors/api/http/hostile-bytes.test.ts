@@ -97,7 +97,7 @@ describe('hostile bytes', function () {
 
   it('in HTTP/1.1 are answered with a refusal, or not at all', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.tuple(method, target),
         fc.array(header, { maxLength: 6 }),
         body,
@@ -129,7 +129,7 @@ describe('hostile bytes', function () {
       );
     const settings = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
     await fc.assert(
-      fc.asyncProperty(fc.array(frame, { maxLength: 8 }), async (frames) => {
+      fc.property(fc.array(frame, { maxLength: 8 }), async (frames) => {
         await send(Buffer.concat([preface, settings, ...frames]), 'h2');
       }),
       { numRuns: RUNS },

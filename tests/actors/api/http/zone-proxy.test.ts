@@ -66,7 +66,7 @@ describe('the hello of a TLS client', () => {
         for (const [at, value] of changes) bytes[at] = value;
         return bytes;
       });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(spoiled, fc.uint8Array()), (bytes) => {
         assert.match(readHello(Buffer.from(bytes)).type, /^(incomplete|read)$/);
       }),

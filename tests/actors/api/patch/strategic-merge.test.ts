@@ -200,7 +200,7 @@ describe('a strategic merge patch', () => {
     });
   }
 
-  it('merges a patch of the whole object into the same object, whatever it is', () => {
+  it('merges a patch of the whole object into the same object, whatever it is', async () => {
     const containers = fc.uniqueArray(
       fc.record(
         { name: fc.constantFrom('a', 'b', 'c', 'd'), image: fc.string() },
@@ -208,7 +208,7 @@ describe('a strategic merge patch', () => {
       ),
       { selector: ({ name }) => name },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(containers, containers, (before, after) => {
         const order = after.map(({ name }) => ({ name }));
         const gone = before

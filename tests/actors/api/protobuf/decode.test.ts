@@ -1,7 +1,7 @@
 // Protobuf bodies decode to the same objects as their JSON forms, and malformed ones are rejected with a message.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeProtobuf } from '../../../../actors/api/protobuf/decode.ts';
 import { StatusError } from '../../../../actors/api/status.ts';
 import { createFixture, type Fixture } from '../api-fixture.ts';
@@ -132,7 +132,7 @@ describe('a protobuf body', () => {
     });
   }
 
-  it('of any bytes is read or refused, never more', () => {
+  it('of any bytes is read or refused, never more', async () => {
     const whole = deploymentBody('web');
     const mangled = fc
       .array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255)), { minLength: 1, maxLength: 8 })
@@ -143,7 +143,7 @@ describe('a protobuf body', () => {
       });
     const cut = fc.nat(whole.length).map((length) => whole.subarray(0, length));
     const noise = fc.uint8Array({ maxLength: 200 }).map((bytes) => body('v1', 'Pod', bytes));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(mangled, cut, noise, fc.uint8Array()), (bytes) => {
         try {
           assert.equal(typeof decodeProtobuf(bytes)['kind'], 'string');
@@ -190,7 +190,7 @@ describe('the API server, with protobuf requests', () => {
     const before = await fixture.json('GET', `${path}/web`);
     const whole = deploymentBody('web');
     await fc.assert(
-      fc.asyncProperty(fc.nat(whole.length - 1), fc.nat(255), async (at, value) => {
+      fc.property(fc.nat(whole.length - 1), fc.nat(255), async (at, value) => {
         const bytes = Uint8Array.from(whole);
         bytes[at] = value;
         const answer = await fixture.ask('POST', `${path}?dryRun=All`, bytes, PROTOBUF);

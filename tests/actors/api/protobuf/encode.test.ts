@@ -1,7 +1,7 @@
 // What is encoded is read as the same object, for every kind that has a message.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decodeProtobuf } from '../../../../actors/api/protobuf/decode.ts';
 import { encodeObject } from '../../../../actors/api/protobuf/frames.ts';
 import { messageFields, messageOfKind } from '../../../../actors/api/protobuf/messages.ts';
@@ -52,8 +52,8 @@ describe('an object in protobuf', () => {
   for (const { names, schema } of builtInKinds.all) {
     const type = { apiVersion: apiVersionOf(names), kind: names.kind };
     if (messageOfKind(type.apiVersion, type.kind) === undefined) continue;
-    it(`is read as the same ${type.apiVersion} ${type.kind}`, () => {
-      fc.assert(
+    it(`is read as the same ${type.apiVersion} ${type.kind}`, async () => {
+      await fc.assert(
         fc.property(definitionArbitrary(schema as string), (given) => {
           const { value, malformed, missing } = checkAgainstSchema(schema as string, given);
           fc.pre(malformed.length + missing.length === 0);

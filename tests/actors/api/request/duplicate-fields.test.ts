@@ -1,7 +1,7 @@
 // Fields that a JSON text gives twice.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { duplicateFields } from '../../../../actors/api/request/duplicate-fields.ts';
 
 describe('fields that are given twice', () => {
@@ -26,8 +26,8 @@ describe('fields that are given twice', () => {
     });
   }
 
-  it('are never found in what JSON.stringify writes', () => {
-    fc.assert(
+  it('are never found in what JSON.stringify writes', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         assert.deepEqual(duplicateFields(JSON.stringify(value, null, 1)), []);
       }),

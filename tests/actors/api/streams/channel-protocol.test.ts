@@ -12,8 +12,8 @@ import { exitStatus } from '../../../../actors/api/streams/pod-exec.ts';
 import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 
 describe('a message of exec', () => {
-  it('carries standard input byte for byte', () => {
-    fc.assert(
+  it('carries standard input byte for byte', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         const read = parseFrame(frame(CHANNEL.stdin, bytes), 'v4.channel.k8s.io');
         assert.ok(read.ok && read.value.type === 'stdin');
@@ -39,8 +39,8 @@ describe('a message of exec', () => {
     assert.equal(parseFrame(end, 'v4.channel.k8s.io').ok, false);
   });
 
-  it('is refused on channels that a client does not write to, and never throws', () => {
-    fc.assert(
+  it('is refused on channels that a client does not write to, and never throws', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array(), (bytes) => {
         const read = parseFrame(Buffer.from(bytes), 'v5.channel.k8s.io');
         if (bytes[0] !== 0 && bytes[0] !== 4 && bytes[0] !== 255) assert.equal(read.ok, false);

@@ -5,7 +5,7 @@ import * as fc from 'fast-check';
 import { canonicalJson, sameJson } from '../../../../actors/kinds/values/canonical-json.ts';
 
 describe('two values of JSON', () => {
-  it('are the same exactly when their texts with sorted keys are', () => {
+  it('are the same exactly when their texts with sorted keys are', async () => {
     const key = fc.constantFrom('a', 'b', 'c');
     const { value } = fc.letrec((tie) => ({
       value: fc.oneof(
@@ -17,7 +17,7 @@ describe('two values of JSON', () => {
         }),
       ),
     }));
-    fc.assert(
+    await fc.assert(
       fc.property(value, value, (a, b) => {
         assert.equal(sameJson(a, b), canonicalJson(a) === canonicalJson(b));
         const copy: unknown = structuredClone(a);

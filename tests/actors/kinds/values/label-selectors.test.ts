@@ -105,8 +105,8 @@ describe('label selectors', () => {
     }),
   );
 
-  it('text written from a selector selects the same', () => {
-    fc.assert(
+  it('text written from a selector selects the same', async () => {
+    await fc.assert(
       fc.property(
         fc.array(requirement, { maxLength: 4 }),
         fc.dictionary(key, value),

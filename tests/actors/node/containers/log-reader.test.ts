@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { criTime } from '../../../../actors/objects/logs/cri-log.ts';
 import { rotateLog } from '../../../../actors/node/containers/cri/log-rotation.ts';
 import { openLogFile } from '../../../../actors/node/containers/keeper/log-file.ts';
@@ -120,7 +120,7 @@ describe('a log that is rotated', () => {
   });
 
   it('gives its last lines whole, however they were split, interleaved and rotated', async () => {
-    const property = fc.asyncProperty(fragmentedLogs, fc.nat(8), async ({ files, lines }, tail) => {
+    const property = fc.property(fragmentedLogs, fc.nat(8), async ({ files, lines }, tail) => {
       const log = join(mkdtempSync(join(directory, 'split-')), 'x.log');
       for (const file of files) {
         appendFileSync(log, file);

@@ -237,8 +237,8 @@ describe('the lifecycle of a pod', () => {
   });
   const choices = fc.array(fc.integer({ min: 0, max: 10_000 }), { maxLength: 300 });
 
-  it('never starts an instance twice, nor two of one container, nor a hook of an instance twice', () => {
-    fc.assert(
+  it('never starts an instance twice, nor two of one container, nor a hook of an instance twice', async () => {
+    await fc.assert(
       fc.property(shapes, choices, (shape, picked) => {
         const { counts } = live(podOf(shape), shape, picked);
         for (const [what, count] of counts) assert.equal(count, 1, what);
@@ -246,8 +246,8 @@ describe('the lifecycle of a pod', () => {
     );
   });
 
-  it('has a phase that only goes forward once the pod is over', () => {
-    fc.assert(
+  it('has a phase that only goes forward once the pod is over', async () => {
+    await fc.assert(
       fc.property(shapes, choices, (shape, picked) => {
         const pod = podOf(shape);
         const phases = live(pod, shape, picked).lives.map((life) => phaseOf(pod, life));
@@ -257,8 +257,8 @@ describe('the lifecycle of a pod', () => {
     );
   });
 
-  it('reports Ready only if all containers are running', () => {
-    fc.assert(
+  it('reports Ready only if all containers are running', async () => {
+    await fc.assert(
       fc.property(shapes, choices, (shape, picked) => {
         const pod = podOf(shape);
         for (const life of live(pod, shape, picked).lives) {

@@ -86,11 +86,11 @@ describe('the restart back-off', () => {
     assert.deepEqual(waits, [0, 10, 20, 40, 80, 160, 300, 300]);
   });
 
-  it('resets after a run of ten minutes, and never waits longer than five', () => {
+  it('resets after a run of ten minutes, and never waits longer than five', async () => {
     assert.equal(waitAfterEnd(BACKOFF_LIMIT_MS, ranFor(BACKOFF_RESET_MS)), 0);
     const neverRan = { startedAtMs: 0, finishedAtMs: 1_800_000_000_000 };
     assert.equal(waitAfterEnd(BACKOFF_LIMIT_MS, neverRan), BACKOFF_LIMIT_MS);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 2 * BACKOFF_RESET_MS })), (runs) => {
         let backoff = 0;
         for (const ran of runs) {
@@ -125,8 +125,8 @@ describe('a probe', () => {
     assert.deepEqual(after, { ...state, nextAtMs: 10_002 });
   });
 
-  it('changes its result only after as many outcomes in a row as its thresholds require', () => {
-    fc.assert(
+  it('changes its result only after as many outcomes in a row as its thresholds require', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.boolean(), { maxLength: 40 }), (outcomes) => {
         let state = beginProbe(probe, 0);
         let verdict = 'unknown';
@@ -158,8 +158,8 @@ describe('log lines', () => {
     assert.equal(parseCriLine(Buffer.from('not a line')), undefined);
   });
 
-  it('give back every byte, however the stream was cut into chunks', () => {
-    fc.assert(
+  it('give back every byte, however the stream was cut into chunks', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.uint8Array({ maxLength: 40 })),
         fc.integer({ min: 0, max: 2 }),
@@ -205,9 +205,9 @@ describe('log lines', () => {
 });
 
 describe('frames', () => {
-  it('come out as they went in, however the stream was cut', () => {
+  it('come out as they went in, however the stream was cut', async () => {
     const frame = fc.record({ type: fc.integer({ min: 0, max: 255 }), payload: fc.uint8Array() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(frame), fc.integer({ min: 1, max: 50 }), (frames, size) => {
         const bytes = Buffer.concat(frames.map((f) => encodeFrame(f.type, Buffer.from(f.payload))));
         const decoder = createFrameDecoder();

@@ -38,8 +38,8 @@ describe('variable expansion', () => {
     });
   }
 
-  it('changes nothing in a text without a dollar sign', () => {
-    fc.assert(
+  it('changes nothing in a text without a dollar sign', async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => {
         const plain = text.replaceAll('$', '');
         assert.equal(expandVariables(plain, known), plain);
@@ -47,8 +47,8 @@ describe('variable expansion', () => {
     );
   });
 
-  it('gives back any text whose dollar signs were doubled', () => {
-    fc.assert(
+  it('gives back any text whose dollar signs were doubled', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: fc.constantFrom('$', '(', ')', 'A', '_') }), (text) => {
         assert.equal(expandVariables(text.replaceAll('$', '$$$$'), known), text);
       }),

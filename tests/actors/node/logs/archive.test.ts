@@ -17,7 +17,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { openLogFile } from '../../../../actors/node/containers/keeper/log-file.ts';
 import { archivePaths } from '../../../../actors/node/logs/archive-paths.ts';
 import type { ArchivePaths, LiveLog } from '../../../../actors/node/logs/archive-paths.ts';
@@ -221,7 +221,7 @@ describe('the archive of logs', () => {
     }
   });
 
-  it('searches, counts and limits whole lines, however the engine split them', () => {
+  it('searches, counts and limits whole lines, however the engine split them', async () => {
     remember(record('a'));
     const property = fc.property(fragmentedLogs, ({ files, lines }) => {
       for (const place of [places.inbox, places.packed]) {
@@ -243,7 +243,7 @@ describe('the archive of logs', () => {
         }
       }
     });
-    fc.assert(property, { seed: 1, numRuns: 25 });
+    await fc.assert(property, { seed: 1, numRuns: 25 });
   });
 
   it('can be read with zcat, and says where a file was cut', () => {

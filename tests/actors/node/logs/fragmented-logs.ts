@@ -1,6 +1,6 @@
 // Generates container logs as engines write them: long lines in fragments, two streams interleaved, rotated anywhere.
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { CRI_LINE_BYTES, criTime } from '../../../../actors/objects/logs/cri-log.ts';
 
 export const FRAGMENTED_BEGUN_MS: number = Date.UTC(2026, 0, 1);

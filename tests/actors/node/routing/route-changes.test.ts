@@ -300,38 +300,35 @@ describe('the routes of a peer', () => {
 
   it('equal those of a full recomputation, after any changes', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.array(step, { maxLength: 4 }), { maxLength: 8 }),
-        async (all) => {
-          const { view, members, routes, shown, take, settle } = scene();
-          const memberOf = (node: string): Member | undefined =>
-            members.get(
-              view.get('Node', '', node)?.metadata?.annotations?.['skein.dev/peer-id'] ?? node,
-            );
-          const outlook = {
-            node: 'n1',
-            isReachable: (node: string) => (memberOf(node)?.status ?? 'alive') === 'alive',
-            isSuspected: (node: string) => memberOf(node)?.status === 'suspect',
-            isDoubted: (node: string, uid: string) =>
-              memberOf(node)?.facts.unready?.includes(uid) === true,
-          };
-          for (const steps of [beginning, ...all]) {
-            for (const one of steps) take(one);
-            await settle();
-            const expected = view
-              .list('Service')
-              .flatMap((service) =>
-                routesOf(service, slicesOfService(view, 'default', service.metadata.name), outlook),
-              )
-              .sort((a, b) => (a.key < b.key ? -1 : 1));
-            assert.deepEqual(routes(), expected);
-            assert.deepEqual(
-              shown(),
-              expected.map(({ key }) => key),
-            );
-          }
-        },
-      ),
+      fc.property(fc.array(fc.array(step, { maxLength: 4 }), { maxLength: 8 }), async (all) => {
+        const { view, members, routes, shown, take, settle } = scene();
+        const memberOf = (node: string): Member | undefined =>
+          members.get(
+            view.get('Node', '', node)?.metadata?.annotations?.['skein.dev/peer-id'] ?? node,
+          );
+        const outlook = {
+          node: 'n1',
+          isReachable: (node: string) => (memberOf(node)?.status ?? 'alive') === 'alive',
+          isSuspected: (node: string) => memberOf(node)?.status === 'suspect',
+          isDoubted: (node: string, uid: string) =>
+            memberOf(node)?.facts.unready?.includes(uid) === true,
+        };
+        for (const steps of [beginning, ...all]) {
+          for (const one of steps) take(one);
+          await settle();
+          const expected = view
+            .list('Service')
+            .flatMap((service) =>
+              routesOf(service, slicesOfService(view, 'default', service.metadata.name), outlook),
+            )
+            .sort((a, b) => (a.key < b.key ? -1 : 1));
+          assert.deepEqual(routes(), expected);
+          assert.deepEqual(
+            shown(),
+            expected.map(({ key }) => key),
+          );
+        }
+      }),
       { numRuns: 100 },
     );
   });

@@ -95,8 +95,8 @@ describe('replicas of a shared workload', () => {
     equal(localReplicas(shares, 'office', alone, nothing), 20);
   });
 
-  it('add up to the total in every connected group of zones, however they are partitioned', () => {
-    fc.assert(
+  it('add up to the total in every connected group of zones, however they are partitioned', async () => {
+    await fc.assert(
       fc.property(sharings, partings, (given, parts) => {
         const all = sum(Object.values(given.copies));
         const zones = Object.keys(given.copies);
@@ -111,7 +111,7 @@ describe('replicas of a shared workload', () => {
     );
   });
 
-  it('are never too few while zones return or are evacuated', () => {
+  it('are never too few while zones return or are evacuated', async () => {
     const states = fc.array(
       fc.oneof(
         fc.constant(undefined),
@@ -122,7 +122,7 @@ describe('replicas of a shared workload', () => {
       ),
       { minLength: 5, maxLength: 5 },
     );
-    fc.assert(
+    await fc.assert(
       fc.property(sharings, partings, states, (given, parts, absences) => {
         const all = sum(Object.values(given.copies));
         const zones = Object.keys(given.copies);
@@ -138,9 +138,9 @@ describe('replicas of a shared workload', () => {
     );
   });
 
-  it('are given up only when others are available instead', () => {
+  it('are given up only when others are available instead', async () => {
     const counts = fc.array(fc.nat({ max: 40 }), { minLength: 5, maxLength: 5 });
-    fc.assert(
+    await fc.assert(
       fc.property(sharings, sharings, counts, (before, given, told) => {
         const all = sum(Object.values(given.copies));
         const available = (zone: string) => told[ZONES.indexOf(zone as 'aws')]!;

@@ -179,7 +179,7 @@ describe('the allocation record', () => {
       maxLength: 20,
     });
     await fc.assert(
-      fc.asyncProperty(steps, async (all) => {
+      fc.property(steps, async (all) => {
         const { bind, pod, record, objects } = await zone(
           ['a', 'b', 'c', 'd'].map((name) => podAsking(name, '300m')),
         );

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { duplexPair, type Duplex } from 'node:stream';
 import { deflateSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SPDY_DICTIONARY } from '../../../../actors/objects/spdy/spdy-dictionary.ts';
 import {
   createSpdyDecoder,
@@ -46,7 +46,7 @@ function decode(chunks: readonly Buffer[]): SpdyFrame[] {
 }
 
 describe('frames of SPDY', () => {
-  it('come out as they went in, however they are cut', () => {
+  it('come out as they went in, however they are cut', async () => {
     const sent = Buffer.concat([
       encodeSynStream(1, block, false),
       encodeSynReply(1, block),
@@ -55,7 +55,7 @@ describe('frames of SPDY', () => {
       encodeReset(3, 5),
       encodeGoAway(1, 0),
     ]);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: sent.length })), (cuts) => {
         const at = [0, ...cuts.sort((a, b) => a - b), sent.length];
         const chunks = at.slice(1).map((end, index) => sent.subarray(at[index], end));
@@ -85,8 +85,8 @@ describe('frames of SPDY', () => {
     });
   }
 
-  it('of any bytes are parsed or refused, and never crash the decoder', () => {
-    fc.assert(
+  it('of any bytes are parsed or refused, and never crash the decoder', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 64 })), (chunks) => {
         try {
           decode(chunks.map((chunk) => Buffer.from(chunk)));
@@ -105,9 +105,9 @@ describe('headers of SPDY', () => {
     assert.equal(first.subarray(2, 6).toString('hex'), 'e3c6a7c2');
   });
 
-  it('share their compression state from block to block', () => {
+  it('share their compression state from block to block', async () => {
     const [write, read] = [createHeaderWriter(), createHeaderReader()];
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.dictionary(fc.stringMatching(/^[a-z][a-z0-9-]{0,20}$/), fc.string({ maxLength: 40 })),
         (headers) => {
@@ -194,7 +194,7 @@ describe('a session of SPDY', () => {
     });
   }
 
-  it('survives any frames: the events of each stream are in order, and nothing throws', () => {
+  it('survives any frames: the events of each stream are in order, and nothing throws', async () => {
     const frame = fc.oneof(
       fc.nat(12).map((id) => ({ make: () => encodeReset(id, 5) })),
       fc.tuple(fc.nat(12), fc.boolean()).map(([id, fin]) => ({
@@ -202,7 +202,7 @@ describe('a session of SPDY', () => {
       })),
       fc.nat(5).map((step) => ({ step, make: () => Buffer.alloc(0) })),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(frame), (frames) => {
         const session = createSpdySession('server');
         const write = createHeaderWriter();

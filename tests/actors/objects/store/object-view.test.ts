@@ -81,8 +81,8 @@ const pods = (
     .map(({ metadata }) => metadata?.name);
 
 describe('the view of the objects', () => {
-  it('equals the store after every change, and its changes lead from one state to the next', () => {
-    fc.assert(
+  it('equals the store after every change, and its changes lead from one state to the next', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
         const store = createMemoryStore();
         const { view } = createObjects(store);
@@ -260,7 +260,7 @@ describe('the view of the objects', () => {
 });
 
 describe('the keys of objects', () => {
-  it('are read back as they were written', () => {
+  it('are read back as they were written', async () => {
     const key = fc.oneof(
       fc.record({
         kind: fc.constantFrom('Pod' as const, 'Deployment' as const),
@@ -273,7 +273,7 @@ describe('the keys of objects', () => {
         name: fc.constantFrom('a', 'a.b'),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(key, (one: ObjectKey) =>
         assert.deepEqual(parseStoreKey(storeKey(one)), { ...one }),
       ),

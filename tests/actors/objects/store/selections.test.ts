@@ -77,8 +77,8 @@ const change = fc
   });
 
 describe('the view of the objects, asked for a selection', () => {
-  it('finds what a scan of every object finds, after any changes', () => {
-    fc.assert(
+  it('finds what a scan of every object finds, after any changes', async () => {
+    await fc.assert(
       fc.property(
         fc.array(change, { minLength: 1, maxLength: 40 }),
         fc.boolean(),

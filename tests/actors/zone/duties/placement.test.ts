@@ -7,8 +7,8 @@ import { rendezvousOrder } from '../../../../actors/zone/duties/placement.ts';
 const peers = fc.uniqueArray(fc.string({ minLength: 1, maxLength: 12 }), { minLength: 1 });
 
 describe('duties/placement', () => {
-  it('gives the same order whatever the order of the peers', () => {
-    fc.assert(
+  it('gives the same order whatever the order of the peers', async () => {
+    await fc.assert(
       fc.property(fc.string(), peers, (duty, names) => {
         const order = rendezvousOrder(duty, names);
         assert.deepEqual(rendezvousOrder(duty, names.toReversed()), order);
@@ -17,8 +17,8 @@ describe('duties/placement', () => {
     );
   });
 
-  it('moves nothing but the duties of a peer that goes', () => {
-    fc.assert(
+  it('moves nothing but the duties of a peer that goes', async () => {
+    await fc.assert(
       fc.property(fc.string(), peers, fc.nat(), (duty, names, at) => {
         const gone = names[at % names.length]!;
         const rest = rendezvousOrder(

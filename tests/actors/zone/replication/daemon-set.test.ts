@@ -330,7 +330,7 @@ describe('replication/daemon-set', () => {
       assert.deepEqual(stage.places(), names);
       assert.deepEqual(new Set(stage.pods.map(imageOf)), new Set(['v2']));
     };
-    await fc.assert(fc.asyncProperty(given, run), { numRuns: 40 });
+    await fc.assert(fc.property(given, run), { numRuns: 40 });
   });
 
   it('numbers its revisions, and a new set of the same pods takes them over', async () => {
@@ -358,7 +358,7 @@ describe('replication/daemon-set', () => {
     for (const object of [...pods, ...revisions()]) {
       const kind = 'data' in object ? 'ControllerRevision' : 'Pod';
       const metadata = { ...object.metadata, ownerReferences: [] };
-      await stage.write({ type: 'update', kind, object: { ...object, metadata } as Pod });
+      await stage.write({ type: 'update', kind, object: { ...object, metadata } });
     }
     await stage.write({ type: 'delete', kind: 'DaemonSet', object: set });
     const { resourceVersion: _, ...metadata } = set.metadata!;

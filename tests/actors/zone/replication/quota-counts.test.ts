@@ -46,8 +46,8 @@ const quota = fc
 const map = fc.boolean().map((isGone) => write('ConfigMap', 'a', isGone ? undefined : {}));
 
 describe('what a quota counts', () => {
-  it('equals a full recount after any changes', () => {
-    fc.assert(
+  it('equals a full recount after any changes', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.oneof(pod, quota, map), { maxLength: 40 }), (operations) => {
         const store = createMemoryStore();
         const { view } = createObjects(store);

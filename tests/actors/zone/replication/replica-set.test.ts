@@ -93,25 +93,21 @@ const shapes = fc.record({
 describe('replication/replica-set', () => {
   it('converges to what it asks for, from any pods that are there', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.nat({ max: 250 }),
-        fc.array(shapes, { maxLength: 20 }),
-        async (n, all) => {
-          const objects = createObjects(createMemoryStore());
-          await objects.write([{ type: 'create', kind: 'ReplicaSet', object: testSet(n) }]);
-          for (const [at, shape] of all.entries()) {
-            const object = testPod(`pod-${at}`, shape);
-            await objects.write([{ type: 'create', kind: 'Pod', object }]);
-          }
-          await converge(objects);
-          const own = objects.view.listOwnedBy('Pod', 'set-1').filter(isPodActive);
-          assert.equal(own.length, n);
-          assert.ok(own.every(({ metadata }) => metadata?.labels?.['app'] === 'web'));
-          const { status } = objects.view.get('ReplicaSet', 'default', 'web')!;
-          assert.equal(status?.replicas, n);
-          objects.close();
-        },
-      ),
+      fc.property(fc.nat({ max: 250 }), fc.array(shapes, { maxLength: 20 }), async (n, all) => {
+        const objects = createObjects(createMemoryStore());
+        await objects.write([{ type: 'create', kind: 'ReplicaSet', object: testSet(n) }]);
+        for (const [at, shape] of all.entries()) {
+          const object = testPod(`pod-${at}`, shape);
+          await objects.write([{ type: 'create', kind: 'Pod', object }]);
+        }
+        await converge(objects);
+        const own = objects.view.listOwnedBy('Pod', 'set-1').filter(isPodActive);
+        assert.equal(own.length, n);
+        assert.ok(own.every(({ metadata }) => metadata?.labels?.['app'] === 'web'));
+        const { status } = objects.view.get('ReplicaSet', 'default', 'web')!;
+        assert.equal(status?.replicas, n);
+        objects.close();
+      }),
       { numRuns: 60 },
     );
   });

@@ -110,8 +110,8 @@ describe('replication/rolling-update', () => {
     assert.equal(seen.at(-1), '0/3');
   });
 
-  it('never has too many pods nor too few available, in any interleaving, and ends', () => {
-    fc.assert(
+  it('never has too many pods nor too few available, in any interleaving, and ends', async () => {
+    await fc.assert(
       fc.property(budgets, fc.nat({ max: 30 }), actions, (budget, split, steps) => {
         const first = Math.min(split, budget.desired);
         const old = [newSet('a', first, first), newSet('b', 0, 0)];
@@ -164,8 +164,8 @@ describe('replication/rolling-update', () => {
     assert.equal(next.get('new'), 2);
   });
 
-  it('scales sets in proportion, all of it and no more than the budget', () => {
-    fc.assert(
+  it('scales sets in proportion, all of it and no more than the budget', async () => {
+    await fc.assert(
       fc.property(
         budgets,
         fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 5 }),

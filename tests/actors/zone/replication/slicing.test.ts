@@ -45,8 +45,8 @@ function apply(
 const ids = fc.uniqueArray(fc.nat({ max: 999 }), { maxLength: 400 });
 
 describe('replication/slicing', () => {
-  it('holds exactly the backends, at most a hundred a slice, after any changes', () => {
-    fc.assert(
+  it('holds exactly the backends, at most a hundred a slice, after any changes', async () => {
+    await fc.assert(
       fc.property(fc.array(ids, { minLength: 1, maxLength: 4 }), (rounds) => {
         let slices: Stored<'EndpointSlice'>[] = [];
         for (const round of rounds) {

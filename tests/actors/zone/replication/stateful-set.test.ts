@@ -410,7 +410,7 @@ describe('replication/stateful-set', () => {
     assert.equal((await parallel.live()).length, 3);
   });
 
-  it('never removes more pods at once than it may, from any state, and always makes progress', () => {
+  it('never removes more pods at once than it may, from any state, and always makes progress', async () => {
     const member = fc.record({
       isTerminating: fc.boolean(),
       hasEnded: fc.boolean(),
@@ -473,6 +473,6 @@ describe('replication/stateful-set', () => {
       );
       assert.ok(isDone, 'all above the partition are updated');
     };
-    fc.assert(fc.property(shape, fc.array(fc.option(member), { maxLength: 8 }), run));
+    await fc.assert(fc.property(shape, fc.array(fc.option(member), { maxLength: 8 }), run));
   });
 });

@@ -73,7 +73,7 @@ describe('scheduling/pod-queue', () => {
     assert.deepEqual([queue.eager(), queue.resting()], [0, 0]);
   });
 
-  it('requeues and returns the same pods, in the same order, as a full scan', () => {
+  it('requeues and returns the same pods, in the same order, as a full scan', async () => {
     const key = fc.constantFrom('a', 'b', 'c', 'd', 'e');
     const step = fc.oneof(
       fc.record({ type: fc.constant('add' as const), key, priority: fc.nat(2) }),
@@ -85,7 +85,7 @@ describe('scheduling/pod-queue', () => {
         ms: fc.constantFrom(10, 60, RECHECK_INTERVAL_MS),
       }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const queue = createPodQueue();
         /** When each pod may be tried, or will be without any change, and how often it has failed. */

@@ -328,8 +328,8 @@ describe('scheduling/schedule', () => {
     { maxLength: 40 },
   );
 
-  it('never over-commits cpu, memory, pods or ports, and leaves out no pod that would fit', () => {
-    fc.assert(
+  it('never over-commits cpu, memory, pods or ports, and leaves out no pod that would fit', async () => {
+    await fc.assert(
       fc.property(shapes, desiredItems, fc.nat(), (shapes, desiredItems, seed) => {
         const nodes = shapes.map((shape, at) => {
           const { held, ...rest } = shape;

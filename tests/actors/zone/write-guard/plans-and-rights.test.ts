@@ -71,7 +71,7 @@ async function write(
   const { objects } = eye();
   void (next === undefined
     ? objects.write([{ type: 'delete', kind, object }])
-    : objects.write([{ type: 'update', kind, object: next as typeof object }]));
+    : objects.write([{ type: 'update', kind, object: next }]));
   await run(20);
 }
 

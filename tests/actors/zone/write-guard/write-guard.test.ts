@@ -12,7 +12,7 @@ import {
 import { formatBehalf } from '../../../../actors/objects/store/write-origin.ts';
 import type { Behalf, UserAction } from '../../../../actors/objects/store/write-origin.ts';
 import { recordEvent } from '../../../../actors/objects/event-recording.ts';
-import type { KindName, ObjectTypes } from '../../../../actors/kinds/kinds.ts';
+import type { KindName } from '../../../../actors/kinds/kinds.ts';
 import { staticUid } from '../../../../actors/kinds/pod/mirror-pod.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import type { ObjectWrite } from '../../../../actors/objects/objects.ts';
@@ -82,7 +82,7 @@ async function createWorld() {
   const create = (kind: KindName, object: object): ObjectWrite => ({
     type: 'create',
     kind,
-    object: object as ObjectTypes[KindName],
+    object,
   });
   await objects.write(
     [

@@ -1,7 +1,7 @@
 // The ingress serves the routes of Traefik, and never one without its protection.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { answerTo } from '../served-routes.ts';
 import { file } from '../translation.ts';
 import { prefixed, projectWith, SOCKET, TRAEFIK, USER, web } from './projects.ts';
@@ -250,7 +250,7 @@ describe("Traefik's labels", () => {
     );
   });
 
-  it('never leave a request open that Traefik would protect, whatever the routers are', () => {
+  it('never leave a request open that Traefik would protect, whatever the routers are', async () => {
     const paths = ['/', '/a', '/a/', '/ab', '/a/b', '/a.b', '/a/b/c'];
     const router = fc.record({
       matcher: fc.constantFrom('PathPrefix', 'Path'),
@@ -289,7 +289,7 @@ describe("Traefik's labels", () => {
         assert.match(answerTo(app, `a.test${path}`), /password|refused|not found/, path);
       }
     };
-    fc.assert(fc.property(fc.array(router, { minLength: 1, maxLength: 4 }), check), {
+    await fc.assert(fc.property(fc.array(router, { minLength: 1, maxLength: 4 }), check), {
       numRuns: 150,
     });
   });

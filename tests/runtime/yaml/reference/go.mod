@@ -1,6 +1,6 @@
 module skein/yaml-reference
 
-go 1.22
+go 1.27.0
 
 require sigs.k8s.io/yaml v1.6.0
 

@@ -1,7 +1,7 @@
 // Sets of fields: the laws of sets, and what is written is read back.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   difference,
   draftFieldSet,
@@ -50,8 +50,8 @@ const model = {
 };
 
 describe('a set of fields', () => {
-  it('has the union, intersection and difference of sets of paths', () => {
-    fc.assert(
+  it('has the union, intersection and difference of sets of paths', async () => {
+    await fc.assert(
       fc.property(set, set, (a, b) => {
         assert.deepEqual(texts(union(a, b)), new Set(model.union(texts(a), texts(b))));
         assert.deepEqual(texts(intersection(a, b)), model.intersection(texts(a), texts(b)));
@@ -60,8 +60,8 @@ describe('a set of fields', () => {
     );
   });
 
-  it('obeys the laws of sets', () => {
-    fc.assert(
+  it('obeys the laws of sets', async () => {
+    await fc.assert(
       fc.property(set, set, set, (a, b, c) => {
         assert.ok(equalSets(union(a, b), union(b, a)));
         assert.ok(equalSets(intersection(a, b), intersection(b, a)));
@@ -78,8 +78,8 @@ describe('a set of fields', () => {
     );
   });
 
-  it('is read back from FieldsV1 as it was written, also through JSON', () => {
-    fc.assert(
+  it('is read back from FieldsV1 as it was written, also through JSON', async () => {
+    await fc.assert(
       fc.property(set, (a) => {
         const written: unknown = JSON.parse(JSON.stringify(toFieldsV1(a)));
         const back = fromFieldsV1(written);

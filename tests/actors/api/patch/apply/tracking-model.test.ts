@@ -1,7 +1,7 @@
 // Appliers and an updater of labels, at random, beside a model that keeps the owners of each key in a table.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { pathsOf, pathText } from '../../../../../actors/api/patch/apply/field-set.ts';
 import { fieldTypeOf } from '../../../../../actors/api/patch/apply/field-type.ts';
 import type { Manager, Writer } from '../../../../../actors/api/patch/apply/managers.ts';
@@ -103,8 +103,8 @@ function ownersOf({ managers }: State): Readonly<Record<string, readonly string[
 }
 
 describe('any sequence of applies and updates', () => {
-  it('leaves the values and the owners that a table of them has', () => {
-    fc.assert(
+  it('leaves the values and the owners that a table of them has', async () => {
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 12 }), (steps) => {
         let table: Table = new Map();
         let state: State = { object: {}, managers: [] };

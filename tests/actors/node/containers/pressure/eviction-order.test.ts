@@ -79,8 +79,8 @@ describe('the order of eviction', () => {
     isGuaranteed: fc.boolean(),
   });
 
-  it('holds for any pods: none within its request goes before one above it, and no critical pod is evicted', () => {
-    fc.assert(
+  it('holds for any pods: none within its request goes before one above it, and no critical pod is evicted', async () => {
+    await fc.assert(
       fc.property(fc.array(traits, { maxLength: 20 }), fc.context(), (all, ctx) => {
         const pods = all.map(({ usedMib, requestMib, priority, isGuaranteed }, i) =>
           using({

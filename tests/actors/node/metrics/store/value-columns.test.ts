@@ -1,7 +1,7 @@
 // Compressed numbers decompress to exactly the same bits.
 
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { NO_VALUE } from '../../../../../actors/promql/leaf.ts';
 import {
   createValueColumns,
@@ -22,7 +22,7 @@ const packed = (columns: readonly (readonly number[])[]) => {
 };
 
 describe('columns of values', () => {
-  it('round-trip all numbers, also those with many digits, infinities and NaN', () => {
+  it('round-trip all numbers, also those with many digits, infinities and NaN', async () => {
     const number = fc.oneof(
       fc.double(),
       fc.integer(),
@@ -30,7 +30,7 @@ describe('columns of values', () => {
       fc.nat(99).map((value) => 1e6 + value / 100),
       fc.constantFrom(0, -0, NaN, Infinity, NO_VALUE, 5, 5, 5),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.array(number, { maxLength: 200 }), { minLength: 1 }), (columns) => {
         const bytes = packed(columns);
         columns.forEach((values, at) =>

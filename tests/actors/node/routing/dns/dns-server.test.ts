@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { decode, encode, type Answer, type Packet, type Question } from 'dns-packet';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ObjectView } from '../../../../../actors/objects/objects.ts';
 import { createDnsServer } from '../../../../../actors/node/routing/dns/dns-server.ts';
 import { view } from './cluster-zone.ts';
@@ -252,7 +252,7 @@ describe('a malformed query', () => {
       bytes.map((rest) => Buffer.concat([good.subarray(0, 12), rest])),
     );
     await fc.assert(
-      fc.asyncProperty(noise, fc.boolean(), async (question, isDatagram) => {
+      fc.property(noise, fc.boolean(), async (question, isDatagram) => {
         const reply = await alone(question, isDatagram, CLIENT);
         assert.ok((reply?.length ?? 0) <= 1_232);
       }),

@@ -198,17 +198,14 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 describe("the kernel's rules for pods", () => {
   it('equal those of a full recomputation, after any changes', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        fc.array(fc.array(step, { maxLength: 4 }), { maxLength: 12 }),
-        async (all) => {
-          const on = scene();
-          for (const steps of all) {
-            for (const one of steps) one(on);
-            await on.settle();
-            assert.deepEqual(on.kernel.shown(), on.expected());
-          }
-        },
-      ),
+      fc.property(fc.array(fc.array(step, { maxLength: 4 }), { maxLength: 12 }), async (all) => {
+        const on = scene();
+        for (const steps of all) {
+          for (const one of steps) one(on);
+          await on.settle();
+          assert.deepEqual(on.kernel.shown(), on.expected());
+        }
+      }),
       { numRuns: 60 },
     );
   });

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { createCsiNode } from '../../../../../actors/node/storage/csi/csi-node.ts';
 import { createSystemClock, createSystemRandom } from '../../../../../runtime/index.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
-import type { KindName, ObjectTypes } from '../../../../../actors/kinds/kinds.ts';
+import type { KindName } from '../../../../../actors/kinds/kinds.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { valueOf } from '../../containers/driver-compliance.ts';
 
@@ -13,7 +13,7 @@ describe('the CSI drivers that a node publishes', () => {
     const objects = createObjects(createMemoryStore());
     const { view } = objects;
     const write = async (type: 'create' | 'delete', kind: KindName, object: object) =>
-      valueOf(await objects.write([{ type, kind, object: object as ObjectTypes[KindName] }]));
+      valueOf(await objects.write([{ type, kind, object }]));
     const clock = createSystemClock();
     const register = createCsiNode({ nodeName: 'a', objects, clock, random: createSystemRandom() });
     const topology = { 'example.com/rack': 'r1' };

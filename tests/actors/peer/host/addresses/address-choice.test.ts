@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   addressChoiceSchema,
   addressesFor,
@@ -205,7 +205,7 @@ describe('a machine with further addresses', () => {
     );
   });
 
-  it('has its own address whenever that is present, in any order, with any route and after any outage', () => {
+  it('has its own address whenever that is present, in any order, with any route and after any outage', async () => {
     const floating = [
       'eth0=198.51.100.9/32',
       'eth0=198.51.100.10/32',
@@ -224,7 +224,7 @@ describe('a machine with further addresses', () => {
       const first = fc.shuffledSubarray([`${own}*`, ...floating], { minLength: 5 });
       return fc.tuple(first, fc.array(state, { maxLength: 12 }));
     });
-    fc.assert(
+    await fc.assert(
       fc.property(histories, ([first, later]) => {
         const states = [first.join(' '), ...later];
         for (const [at, { internal, all }] of history(FIRST, ...states).entries()) {

@@ -120,14 +120,14 @@ describe('the selection of capacity offers', () => {
     deepEqual(decideDistribution(kept, poor).copies, kept.copies);
   });
 
-  it('assigns each replica to one zone, and overfills no zone while others have capacity', () => {
+  it('assigns each replica to one zone, and overfills no zone while others have capacity', async () => {
     const offers = fc.record({
       office: fc.tuple(fc.nat({ max: 24 }), fc.nat({ max: 3 })),
       paris: fc.tuple(fc.nat({ max: 24 }), fc.nat({ max: 3 })),
       aws: fc.tuple(fc.nat({ max: 24 }), fc.nat({ max: 3 })),
     });
     const preferences = fc.constantFrom('even', 'order', undefined);
-    fc.assert(
+    await fc.assert(
       fc.property(offers, fc.integer({ min: 2, max: 20 }), preferences, (rooms, size, prefer) => {
         const given = Object.entries(rooms).map(([zone, one]) => [zone, offer([one])] as const);
         const { copies, unpaid } = decideDistribution(

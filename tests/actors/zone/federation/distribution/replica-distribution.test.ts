@@ -60,12 +60,12 @@ describe('the replica counts of zones', () => {
     });
   });
 
-  it('move nothing that need not move, whatever the size', () => {
+  it('move nothing that need not move, whatever the size', async () => {
     const sizes = fc.array(fc.oneof(fc.nat({ max: 30 }), fc.nat({ max: 2_000_000_000 })), {
       minLength: 2,
       maxLength: 6,
     });
-    fc.assert(
+    await fc.assert(
       fc.property(sizes, (replicas) => {
         let before = decideDistribution({}, desired(replicas[0]!));
         for (const size of replicas.slice(1)) {

@@ -457,8 +457,8 @@ describe('scheduling/affinity/affinity-and-topology-spread', () => {
     skew: fc.option(fc.integer({ min: 1, max: 2 })),
   });
 
-  it('breaks no rule of any pod, whoever comes first', () => {
-    fc.assert(
+  it('breaks no rule of any pod, whoever comes first', async () => {
+    await fc.assert(
       fc.property(fc.array(specs, { maxLength: 25 }), fc.nat(), (wanted, seed) => {
         const view = clusterView(nodes('a1 a2 b1 b2 c1'));
         const pods = wanted.map((one, at) => {

@@ -64,8 +64,8 @@ describe('scheduling/affinity/pod-counts', () => {
     { maxLength: 40 },
   );
 
-  it('follows every change of pods and namespaces', () => {
-    fc.assert(
+  it('follows every change of pods and namespaces', async () => {
+    await fc.assert(
       fc.property(changes, (changes) => {
         const store = createMemoryStore();
         const { view } = createObjects(store);

@@ -137,7 +137,7 @@ describe('scheduling/batch/job-queue', () => {
     assert.equal(tried.size, count);
   });
 
-  it('forgets no pod and keeps none, whatever happens', () => {
+  it('forgets no pod and keeps none, whatever happens', async () => {
     const key = fc.constantFrom('a1', 'a2', 'b1', 'b2', 'c1');
     const step = fc.oneof(
       fc.record({ type: fc.constant('add' as const), key }),
@@ -145,7 +145,7 @@ describe('scheduling/batch/job-queue', () => {
       fc.record({ type: fc.constant('stir' as const) }),
       fc.record({ type: fc.constant('look' as const), fits: fc.array(key) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         const queue = createJobQueue();
         const all = new Set<string>();
