@@ -146,7 +146,8 @@ export { moduleRemedyHere } from './node/storage/kernel-modules.ts';
 export type { ClaimForecast, Forecast, WorkloadForecast } from './resources/protection/forecast.ts';
 export type { MoveSpec } from './resources/protection/move-request.ts';
 export type { VolumeMoveObject } from './resources/protection/move-resource.ts';
-export type { SurvivalReport, VolumeReport } from './resources/protection/report-resources.ts';
+export type { SurvivalReport } from './resources/protection/survival-reports.ts';
+export type { VolumeReport } from './resources/storage/volume-reports.ts';
 export type {
   DeletedVolume,
   DeletedVolumeList,

@@ -2,7 +2,7 @@
 // kept between pods.
 
 import assert from 'node:assert/strict';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
 import {
@@ -13,10 +13,17 @@ import {
 import { openVolumeDirectory } from '../../actors/peer/host/adapters/storage-adapters.ts';
 import type { ApiList } from '../../cli/client/watch.ts';
 import { createSmallZone, insist, type SmallZone } from './small-zone.ts';
+import { needsMounts } from '../actors/node/containers/volumes/disk-harness.ts';
 import { eventually } from '../until.ts';
 
 const core = '/api/v1/namespaces/default';
 const CLAIMS_DISK_BYTES = 64 << 20;
+const CLAIM = {
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { name: 'data' },
+  spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } },
+};
 
 const follower = (name: string, script: string) => ({
   apiVersion: 'v1',
@@ -81,12 +88,7 @@ describe('volumes at a real peer', function () {
       metadata: { name: 'keys' },
       stringData: { word: 'open' },
     });
-    await apply({
-      apiVersion: 'v1',
-      kind: 'PersistentVolumeClaim',
-      metadata: { name: 'data' },
-      spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Mi' } } },
-    });
+    await apply(CLAIM);
     const script = [
       'cd $SKEIN_ROOT; echo $WORD; cut -c 1-3 var/run/account/token; echo kept > data/left',
       'while sleep 0.1; do cat etc/settings/colour; echo; done',
@@ -146,5 +148,26 @@ describe('volumes at a real peer', function () {
     await erase('persistentvolumeclaim/data');
     await insist(() => skein('volumes', 'purge', 'data', '--yes'));
     assert.equal(await count('/apis/skein.dev/v1/deletedvolumes'), 0);
+  });
+
+  it('are erased on a nearly full disk, after a warning', async function () {
+    needsMounts(this);
+    await apply(CLAIM);
+    await apply(follower('fourth', 'echo lost | tee $SKEIN_ROOT/data/left; sleep 1000'));
+    await eventually(
+      () => logs('fourth'),
+      (text) => text === 'lost\n',
+    );
+    writeFileSync(join(claims!, 'filler'), Buffer.alloc(Math.floor(0.9 * CLAIMS_DISK_BYTES)));
+    await erase('pod/fourth');
+    const { err } = await insist(() => zone.skein('one', ['delete', 'pvc', 'data']));
+    assert.match(
+      err,
+      /will not keep the data of claim default.data: the disk of one is nearly full/,
+    );
+    await eventually(
+      async () => (await zone.skein('one', ['get', 'events', '-A'])).out,
+      (events) => events.includes('TrashEmptied'),
+    );
   });
 });

@@ -86,6 +86,7 @@ export function createSimulatedTrash<Data>(
       },
       space: () =>
         done({
+          provisioner,
           device: parseInt(idPrefix, 16),
           capacityBytes: disk.capacityBytes,
           availableBytes: disk.capacityBytes - disk.otherBytes - contents.size * disk.entryBytes,

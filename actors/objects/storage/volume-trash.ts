@@ -70,6 +70,8 @@ export const trashEntry = trashRecord.extend({
 export type TrashEntry = z.infer<typeof trashEntry>;
 
 export interface DiskSpace {
+  /** The provisioner whose volumes and trash are on this disk. */
+  readonly provisioner: string;
   /** Equal for directories on one file system. */
   readonly device: number;
   readonly capacityBytes: number;

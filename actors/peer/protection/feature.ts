@@ -9,7 +9,7 @@ import { claimUsers } from '../../objects/storage/claim-users.ts';
 import { volumeMoveRules } from '../../objects/storage/volume-moves.ts';
 import { lossForecasts } from '../../resources/protection/loss-forecast.ts';
 import { volumeMoves } from '../../resources/protection/move-resource.ts';
-import { survivalReports, volumeReports } from '../../resources/protection/report-resources.ts';
+import { survivalReports } from '../../resources/protection/survival-reports.ts';
 import { trialPlacement } from '../../zone/scheduling/trial-placement.ts';
 import { volumeMovesDuty } from '../../zone/storage/moves/move-duty.ts';
 import type { Feature, RunningNode, RunningPeer } from '../feature.ts';
@@ -31,12 +31,7 @@ export const protectionFeature: Feature = {
     const stops = node === undefined ? [] : takePartInMoves(peer, node);
     const deps = { ...parts, clock, random };
     return {
-      resources: [
-        volumeMoves(deps),
-        volumeReports(deps),
-        survivalReports(deps),
-        lossForecasts(deps),
-      ],
+      resources: [volumeMoves(deps), survivalReports(deps), lossForecasts(deps)],
       prepareStop: () => stops.forEach((stop) => stop()),
     };
   },

@@ -2,7 +2,7 @@
 
 import { levelWith, type Store } from '../../../consensus/index.ts';
 import type { Mesh, NodeFacts } from '../../../mesh/index.ts';
-import { asSkeinError, failed, ok, SkeinError } from '../../../runtime/index.ts';
+import { asSkeinError, failed, mapConcurrently, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../runtime/index.ts';
 import type { ExtraRequest } from '../../api/extra-resources.ts';
 import { remoteAdministratorsOf } from '../../api/users/invited-roles.ts';
@@ -16,7 +16,12 @@ import {
 import { memberOfNode } from '../../objects/node-member.ts';
 import { supportedLevel } from '../../objects/supported-level.ts';
 import type { Objects } from '../../objects/objects.ts';
+import { keepSecondsOf } from '../../objects/storage/trash-settings.ts';
 import type { TrashEntry } from '../../objects/storage/volume-trash.ts';
+import type { MachineTrash, TrashFacts } from './trash-obstacle.ts';
+
+/** The most nodes that are asked at once. */
+export const REQUESTS_LIMIT = 64;
 
 export interface TrashDependencies {
   readonly mesh: Pick<Mesh, 'self' | 'member' | 'memberNamed' | 'openStream'>;
@@ -53,6 +58,28 @@ export async function askNode(
         : asSkeinError(error).message,
     ),
   );
+}
+
+async function readMachineTrash(deps: TrashDependencies, node: string): Promise<MachineTrash> {
+  if (isBeforeTrash(memberOfNode(deps.objects.view, deps.mesh, node)?.facts))
+    return { type: 'earlier-release' };
+  const listing = await askNode(deps, node);
+  return listing.ok
+    ? { type: 'known', fullProvisioners: listing.value.fullProvisioners }
+    : { type: 'unknown' };
+}
+
+/** Asks each of these nodes once. */
+export async function readTrashFacts(
+  deps: TrashDependencies,
+  nodes: readonly string[],
+): Promise<TrashFacts> {
+  const machines = await mapConcurrently(
+    [...new Set(nodes)],
+    REQUESTS_LIMIT,
+    async (node) => [node, await readMachineTrash(deps, node)] as const,
+  );
+  return { keepSeconds: keepSecondsOf(deps.store.view), machines: new Map(machines) };
 }
 
 const ANYTHING = { verb: '*', group: '*', resource: '*', subresource: '', namespace: '', name: '' };

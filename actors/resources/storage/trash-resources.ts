@@ -32,14 +32,12 @@ import {
   findCopy,
   mayCreateClaims,
   mayUse,
+  REQUESTS_LIMIT,
   type TrashDependencies,
 } from './trash-access.ts';
 import { volumeUndeletions } from './undeletion-resource.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-
-/** The most nodes that are asked at once. */
-const REQUESTS_LIMIT = 64;
 
 /** An object of kind DeletedVolume in skein.dev/v1: one copy on one node. Its name is `ID.NODE`. */
 export interface DeletedVolume {

@@ -149,7 +149,7 @@ const deployCommand: Command = {
     'force-recreate': { help: 'also restart unchanged services, and run one-shot services again' },
     timeout: timeoutFlag,
     'delete-volumes': {
-      help: 'delete the volumes that the file no longer has; their data goes to the trash',
+      help: 'delete the volumes that the file no longer has; warns if they skip the trash',
     },
     'empty-volumes': {
       help: 'let a new, empty volume take the place of one with data, without asking',
@@ -171,7 +171,7 @@ const deployCommand: Command = {
   run: (invocation) => deploy(invocation, true),
 };
 
-const deleteVolumesFlag = { help: 'also delete the volumes; their data goes to the trash' };
+const deleteVolumesFlag = { help: 'also delete the volumes; warns if they skip the trash' };
 
 const undeployCommand: Command = {
   name: 'undeploy',

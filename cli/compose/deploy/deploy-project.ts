@@ -14,6 +14,7 @@ import {
 } from './project-images.ts';
 import { withProjectLock } from './project-lock.ts';
 import type { ProjectObjects, ProjectContext } from './project-objects.ts';
+import { claimsAmong } from './removal.ts';
 import { printSummary, type ServiceResult } from './summary.ts';
 import { commitOf } from './version-text.ts';
 import { readVersions } from './versions.ts';
@@ -22,6 +23,7 @@ import type { ComposeProject } from '../project.ts';
 import type { Application, KubeObject } from '../translate/context.ts';
 import { manifestsOf } from '../translate/translate.ts';
 import { isForbidden, refused } from '../../shell/failure.ts';
+import { confirmErasure, warnOfErasure } from '../../objects/erasure-warning.ts';
 import { printSpread, spreadNamespace } from '../../zones/spreading.ts';
 import { type PullOptions, withResolution } from './pulling.ts';
 import type { Terminal } from '../../shell/terminal.ts';
@@ -123,6 +125,7 @@ export async function previewDeployment(
   const translate = await clusterTranslator({ objects, terminal }, project, recreatedBy(options));
   const app = checked(terminal, translate({ project, images }));
   const { plan } = await showPlan(objects, app, planRequestOf(options, app), terminal);
+  await warnOfErasure({ ...objects, terminal }, claimsAmong(objects, plan.obsolete));
   for (const { service, path, claim, former } of replacedVolumes(app, plan))
     terminal.err(
       `Warning: ${service} would get the new, empty volume ${claim} at ${path}, and not its data in volume ${former}.\n`,
@@ -185,6 +188,7 @@ export async function deployProject(
     if (!options.removesOrphans) await confirmRemoval(plan, app, { origin, directory }, terminal);
     if (!options.allowsEmptyVolumes)
       await confirmEmptyVolumes(replacedVolumes(app, plan), terminal);
+    await confirmErasure({ ...objects, terminal }, claimsAmong(objects, plan.obsolete));
     const rollout = { objects, app, plan, reruns, terminal, timeoutMs };
     // A deployment from another folder that fails has replaced nothing, so a second attempt is checked again.
     setOrigin(origin ?? directory);

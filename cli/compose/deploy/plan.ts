@@ -241,7 +241,7 @@ export function planText(
   const removed = removedServices(plan, app).map((name) => ['remove', name]);
   const deleted = obsolete
     .filter(isClaim)
-    .map((claim) => ['delete', `${claimText(claim)}, whose data goes to the trash`]);
+    .map((claim) => ['delete', `${claimText(claim)}, with its data`]);
   const stopped = handoversOf(plan.live, app).map(({ from, to }) => [
     'stop',
     `${serviceNameOf(from)}: before ${to.key} takes over its volume`,

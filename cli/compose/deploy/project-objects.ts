@@ -61,7 +61,7 @@ export async function openProject(
   namespace: string,
   interrupted: AbortSignal,
 ): Promise<ProjectObjects> {
-  const { client } = session;
+  const { client, inZone } = session;
   const resources = await session.resources();
   const resourceOf = (kind: string): Resource => resources.named(kind);
   const send = <T>(request: Request): Promise<T> =>
@@ -100,6 +100,7 @@ export async function openProject(
   };
   const requests: ProjectRequests = {
     client,
+    inZone,
     project,
     namespace,
     api: createApi(send),

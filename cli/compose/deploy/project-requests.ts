@@ -2,12 +2,14 @@
 
 import type { Api } from '../../client/api/api.ts';
 import type { Client } from '../../client/client.ts';
+import type { Session } from '../../client/session.ts';
 import type { Outcome } from '../../objects/apply/apply-manifest.ts';
 import type { KubeObject } from '../translate/context.ts';
 
 /** Each request outlasts a short outage, such as the election of a new leader. */
 export interface ProjectRequests {
   readonly client: Client;
+  readonly inZone: Session['inZone'];
   readonly project: string;
   readonly namespace: string;
   /** For objects outside the project. Its requests are repeated, so it is only for reading. */

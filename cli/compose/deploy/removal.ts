@@ -7,7 +7,8 @@ import { idOf } from '../translate/translate.ts';
 import { unloadImage } from '../../images/image-upload.ts';
 import { loadedBuilds } from './images.ts';
 import { readPendingBuilds } from './known-images.ts';
-import { isUpload, serviceNameOf } from './plan.ts';
+import type { DeletedClaims } from '../../objects/erasure-warning.ts';
+import { isClaim, isUpload, serviceNameOf } from './plan.ts';
 import type { ProjectObjects, ProjectContext } from './project-objects.ts';
 import { readVersions } from './versions.ts';
 import { waitOptionally } from './optional-wait.ts';
@@ -23,6 +24,13 @@ const TEMPLATE_KINDS = [
 ];
 
 const STOP_TIMEOUT_MS = 60_000;
+
+/** The claims among the objects that are about to be removed. */
+export const claimsAmong = (
+  { namespace }: ProjectObjects,
+  removed: readonly KubeObject[],
+): readonly DeletedClaims[] =>
+  removed.filter(isClaim).map(({ metadata: { name } }) => ({ namespace, name }));
 
 /** Until its pods have ended, a claim cannot be exported, and a deleted one can be neither restored nor deployed again. */
 export async function awaitStoppedPods(context: ProjectContext): Promise<void> {

@@ -7,7 +7,8 @@ import { ONE_OFF } from '../translate/one-off.ts';
 import { isClaim, isUpload, serviceNameOf } from './plan.ts';
 import { withProjectLock } from './project-lock.ts';
 import { removeRecords } from './project-records.ts';
-import { awaitStoppedPods, removeObsolete } from './removal.ts';
+import { awaitStoppedPods, claimsAmong, removeObsolete } from './removal.ts';
+import { confirmErasure } from '../../objects/erasure-warning.ts';
 import type { ComposeProject } from '../project.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { confirmProject } from './checks.ts';
@@ -29,9 +30,10 @@ async function removeProject(
   context: ProjectContext,
   keepsVolumes: boolean,
 ): Promise<RemovedProject> {
-  const { objects } = context;
+  const { objects, terminal } = context;
   const owned = await objects.owned();
   const claims = owned.filter(isClaim);
+  if (!keepsVolumes) await confirmErasure({ ...objects, terminal }, claimsAmong(objects, claims));
   // The digests stay with the volumes: a newer image may not read their data.
   const keepsImages = keepsVolumes && claims.length > 0;
   if (keepsVolumes) await noteMountPaths(objects, owned);

@@ -8,6 +8,7 @@ import { fullName, targetsOf } from '../../client/resources.ts';
 import { type DeleteTarget, type Deletion, awaitDeletions, deleteObject } from '../deletion.ts';
 import { secondsFlag } from '../../shell/argument-checks.ts';
 import { collectionOf } from '../../client/any-kind.ts';
+import { confirmErasure, type DeletedClaims } from '../erasure-warning.ts';
 
 /** The time limit without --timeout, longer than common grace periods. */
 const WAIT_LIMIT_SECONDS = 3_600;
@@ -43,6 +44,12 @@ async function byWords(invocation: Invocation): Promise<readonly DeleteTarget[]>
     }
   }
   return doomed;
+}
+
+function claimsDeletedWith({ resource, namespace, name }: DeleteTarget): readonly DeletedClaims[] {
+  if (resource.group !== '') return [];
+  if (resource.kind === 'Namespace') return [{ namespace: name }];
+  return resource.kind === 'PersistentVolumeClaim' ? [{ namespace, name }] : [];
 }
 
 function bodyOf({ args }: Invocation): Readonly<Record<string, unknown>> {
@@ -94,9 +101,10 @@ export const deleteCommand: Command = {
     }
     const body = bodyOf(invocation);
     const timeoutSeconds = waitSeconds(invocation);
-    const { client } = await invocation.session();
+    const { client, inZone } = await invocation.session();
     const all = isByFile ? await byFile(invocation) : await byWords(invocation);
     if (all.length === 0 && !isByFile) terminal.err('No resources found\n');
+    await confirmErasure({ client, inZone, terminal }, all.flatMap(claimsDeletedWith));
     const waiting: Deletion[] = [];
     await eachOf(invocation, all, async (doomed) => {
       try {

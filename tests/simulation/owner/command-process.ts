@@ -36,6 +36,8 @@ export interface ProcessOptions {
   readonly environment: Readonly<Record<string, string>>;
   /** Standard input, as JSON. */
   readonly input?: object | undefined;
+  /** The lines that the owner types. With them, the command runs at a terminal. */
+  readonly typed?: readonly string[] | undefined;
   /** When the owner presses Ctrl-C. */
   readonly interruptAfterMs: number;
   readonly disturbance?: Disturbance | undefined;
@@ -157,7 +159,7 @@ export async function runCommandProcess(
   options: ProcessOptions,
 ): Promise<CommandResult> {
   const { clock } = world;
-  const { home, environment, input, interruptAfterMs, disturbance } = options;
+  const { home, environment, input, typed, interruptAfterMs, disturbance } = options;
   const [kill, interrupt] = [new AbortController(), new AbortController()];
   setMaxListeners(0, kill.signal);
   const lifeline = createLifeline(disturbance, { kill, interrupt });
@@ -175,14 +177,14 @@ export async function runCommandProcess(
   const running = runProgram(line.split(' '), {
     out: print,
     err: print,
-    input: Readable.from(input === undefined ? [] : [JSON.stringify(input)]),
+    input: Readable.from(typed ?? (input === undefined ? [] : [JSON.stringify(input)])),
     outStream: stream,
     errStream: stream,
     environment,
     directory: home,
     home,
     isRoot: false,
-    isInteractive: false,
+    isInteractive: typed !== undefined,
     interrupted: interrupt.signal,
     setOutputPolicy: () => undefined,
     ports: portsOf(world, options, lifeline),

@@ -44,13 +44,15 @@ export interface LaptopOptions extends Pick<
 > {
   /** When the owner presses Ctrl-C in the next command. Default: after one minute. */
   readonly interruptAfterMs?: () => number;
+  /** What the owner types in the next command. Default: it has no terminal. */
+  readonly typed?: () => ProcessOptions['typed'];
 }
 
 /** `home` is an empty directory. */
 export function openLaptop(
   world: OwnerWorld,
   home: string,
-  { interruptAfterMs = () => COMMAND_TIMEOUT_MS, ...options }: LaptopOptions = {},
+  { interruptAfterMs = () => COMMAND_TIMEOUT_MS, typed, ...options }: LaptopOptions = {},
 ): Laptop {
   for (const zone of world.zones.zones.keys())
     writeFileSync(join(home, zone), JSON.stringify(kubeconfigOf(world, zone)));
@@ -64,6 +66,7 @@ export function openLaptop(
       home,
       environment: { KUBECONFIG: join(home, zone) },
       input,
+      typed: typed?.(),
       interruptAfterMs: interruptAfterMs(),
     });
   };

@@ -34,6 +34,8 @@ export interface NodeTrash {
   readonly erase: (id: string) => Promise<void>;
   /** The replicated volumes whose files are not in the trash. They get there only after their volume is gone. */
   readonly replicas: () => Promise<readonly string[]>;
+  /** The provisioners whose disk is too full to keep a deleted volume. */
+  readonly fullProvisioners: () => Promise<readonly string[]>;
 }
 
 interface HeldEntry {
@@ -183,6 +185,15 @@ export function startNodeTrash(deps: NodeTrashDependencies, spawn: Spawn): NodeT
       // It fails on a machine without DRBD.
       const found = await deps.replicaDevices?.inspect();
       return found?.ok === true ? found.value.files.map(({ volume }) => volume) : [];
+    },
+    fullProvisioners: async () => {
+      const full: string[] = [];
+      for (const trash of trashes) {
+        // It fails for a provisioner that has no directory yet, and so no volume.
+        const space = await trash.space();
+        if (space.ok && isShort(space.value, 0)) full.push(space.value.provisioner);
+      }
+      return full;
     },
     erase: async (id) => {
       const found = (await entries()).find(({ entry }) => entry.id === id);

@@ -18,6 +18,7 @@ export type TrashRequest = z.infer<typeof trashRequest>;
 const trashListing = z.object({
   entries: z.array(trashEntry).readonly(),
   replicas: z.array(z.string()).readonly(),
+  fullProvisioners: z.array(z.string()).readonly().default([]),
 });
 export type TrashListing = z.infer<typeof trashListing>;
 
@@ -31,7 +32,8 @@ export async function handleTrashRequest(
   if (erase !== undefined) await trash.erase(erase);
   // Read first, so that a replica on its way to the trash is in one of the two lists.
   const replicas = await trash.replicas();
-  return { entries: await trash.list(), replicas };
+  const entries = await trash.list();
+  return { entries, replicas, fullProvisioners: await trash.fullProvisioners() };
 }
 
 /** Returns a function that stops serving. */

@@ -30,6 +30,10 @@ const BINDING_ANNOTATIONS = [
   OLD_VOLUME_OF,
 ];
 
+/** Whether the claim's data is of use only as long as the pod or the operation that owns it. */
+export const skipsTrash = (claim: Stored<'PersistentVolumeClaim'>): boolean =>
+  isEphemeral(claim) || isTemporary(claim);
+
 function detailsOf(claim: Stored<'PersistentVolumeClaim'>): NonNullable<VolumeOrigin['details']> {
   const { creationTimestamp, labels = {}, annotations = {} } = claim.metadata;
   const lasting = Object.entries(annotations).filter(
@@ -39,7 +43,7 @@ function detailsOf(claim: Stored<'PersistentVolumeClaim'>): NonNullable<VolumeOr
     createdMs: parseTimestamp(creationTimestamp) ?? 0,
     labels,
     annotations: Object.fromEntries(lasting),
-    isEphemeral: isEphemeral(claim) || isTemporary(claim),
+    isEphemeral: skipsTrash(claim),
   };
 }
 

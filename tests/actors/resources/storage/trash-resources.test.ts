@@ -63,6 +63,7 @@ async function createZone() {
     },
     trash: {
       replicas: async () => [],
+      fullProvisioners: async () => [],
       list: () => Promise.resolve(entries),
       erase: (id) => Promise.resolve(void erased.push(id)),
     },

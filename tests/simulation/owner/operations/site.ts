@@ -47,6 +47,8 @@ export interface CommandOptions {
   readonly zone?: string;
   /** When the owner presses Ctrl-C. */
   readonly interruptAfterMs?: number;
+  /** The lines that the owner types at a terminal. */
+  readonly typed?: readonly string[];
 }
 
 export interface Site {
@@ -73,19 +75,20 @@ function createSite(
   home: string,
 ): Omit<Site, 'notifications' | 'registry'> {
   const [firstZone = ''] = world.zones.zones.keys();
-  let nextInterruptMs = COMMAND_TIMEOUT_MS;
+  let next: CommandOptions = {};
   const root = openLaptop(world, home);
   const install = createInstaller(world, new Map());
   const laptop = openLaptop(world, home, {
     builder: simulatedBuilder,
     connections: createSimulatedSsh(world, { machines, root, install }),
-    interruptAfterMs: () => nextInterruptMs,
+    interruptAfterMs: () => next.interruptAfterMs ?? COMMAND_TIMEOUT_MS,
+    typed: () => next.typed,
   });
   const database = watchDatabase(world, machines);
   const expecting =
     (success: boolean): Site['skein'] =>
-    async (line, { zone = firstZone, interruptAfterMs = COMMAND_TIMEOUT_MS } = {}) => {
-      nextInterruptMs = interruptAfterMs;
+    async (line, { zone = firstZone, ...options } = {}) => {
+      next = options;
       const { isDone, output } = await laptop.run(zone, line);
       assert.equal(
         isDone,

@@ -208,6 +208,7 @@ export function createTrashDirectory(directory: string, provisioner: string): Tr
       attempt(async () => {
         const { blocks, bavail, bsize, files, ffree } = await statfs(directory);
         return {
+          provisioner,
           device: (await stat(directory)).dev,
           capacityBytes: blocks * bsize,
           availableBytes: bavail * bsize,

@@ -1,11 +1,11 @@
-// The API resources that show how a namespace and its claims are protected.
+// The API resource that shows where the data of each claim is, and how it is protected.
 
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { parseTimestamp, qualifiedName } from '../../kinds/meta/meta.ts';
-import { ownZone, spreadOf } from '../../objects/federation/charter.ts';
 import { zoneRefusal } from '../../objects/federation/claim-zones.ts';
-import { GOALS, goalOf, type SurvivalGoal } from '../../objects/storage/survival-goal.ts';
+import { isLocal } from '../../objects/storage/local-claims.ts';
+import { absentClaims, otherZoneOf } from '../../objects/storage/remote-claims.ts';
 import { BACKED_UP_AT, storageClassOf } from '../../objects/storage/volume-claims.ts';
 import {
   hasEnded,
@@ -15,63 +15,16 @@ import {
 } from '../../objects/storage/volume-moves.ts';
 import type { BackupGap } from '../../zone/backup/backup-gaps.ts';
 import { backupReportRecord, scheduleRecord, timeOf } from '../../zone/backup/backup-schedule.ts';
-import { apiVersion, refuse, reply, timeText } from '../extra-replies.ts';
+import { apiVersion, reply, timeText } from '../extra-replies.ts';
 import {
   isApplicationClaim,
   machinesOf,
   protectionOfClaim,
   volumeOf,
   type ClaimProtection,
-} from './claim-protection.ts';
-import { gatherFacts, type ForecastDependencies } from './forecast-facts.ts';
-import { checkSurvival, type Survival } from './survival.ts';
-import { isLocal } from '../../objects/storage/local-claims.ts';
-import { absentClaims, otherZoneOf } from '../../objects/storage/remote-claims.ts';
-
-/** An object of kind SurvivalReport in skein.dev/v1. */
-export interface SurvivalReport {
-  readonly status: Survival & {
-    readonly storedGoal: SurvivalGoal | undefined;
-    /** The other zones of a spread namespace. */
-    readonly otherZones: readonly string[] | undefined;
-    readonly isMet: boolean;
-  };
-}
-
-export function survivalReports(deps: ForecastDependencies): ExtraResource {
-  const { view } = deps.objects;
-  return {
-    namespaced: true,
-    plural: 'survivalreports',
-    singular: 'survivalreport',
-    kind: 'SurvivalReport',
-    description:
-      'Whether the namespace would survive the loss of any one machine, named `machine`, or zone, named `zone`: ' +
-      'what the cluster lacks, the claims that need another class, and the worst outcome for each workload.',
-    verbs: ['get'],
-    handler: async ({ namespace, name }) => {
-      const goal = GOALS.find((one) => one === name);
-      if (goal === undefined)
-        return refuse('not-found', `the reports are named ${GOALS.join(' and ')}, not "${name}"`);
-
-      const survival = await checkSurvival(
-        await gatherFacts(deps, [namespace]),
-        deps.clock,
-        namespace,
-        goal,
-      );
-      const status: SurvivalReport['status'] = {
-        storedGoal: goalOf(view, namespace),
-        otherZones: spreadOf(deps.store.view, namespace)?.among.filter(
-          (zone) => zone !== ownZone(deps.store.view),
-        ),
-        isMet: survival.prerequisites.length + survival.gaps.length === 0,
-        ...survival,
-      };
-      return reply({ kind: 'SurvivalReport', apiVersion, metadata: { name, namespace }, status });
-    },
-  };
-}
+} from '../protection/claim-protection.ts';
+import { readTrashFacts, type TrashDependencies } from './trash-access.ts';
+import { trashObstacle, type TrashFacts, type TrashObstacle } from './trash-obstacle.ts';
 
 /** An object of kind VolumeReport in skein.dev/v1. It has the name of its claim. */
 export interface VolumeReport {
@@ -96,13 +49,18 @@ export interface VolumeReport {
     readonly newVolumeOf: string | undefined;
     /** The machine to which it is moving. */
     readonly movingTo: string | undefined;
+    /** Only with the query `trash=true`: why the trash would not keep its data if it were deleted now, or null. */
+    readonly trashObstacle?: TrashObstacle | null | undefined;
   };
 }
 
-export function volumeReports({
-  objects: { view },
-  store: { view: records },
-}: ForecastDependencies): ExtraResource {
+export function volumeReports(deps: TrashDependencies): ExtraResource {
+  const { view } = deps.objects;
+  const { view: records } = deps.store;
+  const ownVolumeOf = (
+    claim: Stored<'PersistentVolumeClaim'>,
+  ): Stored<'PersistentVolume'> | undefined =>
+    zoneRefusal(view, records, claim) === undefined ? volumeOf(view, claim) : undefined;
   const gapOf = (claim: Stored<'PersistentVolumeClaim'>): BackupGap | undefined =>
     backupReportRecord.read(records)?.gaps?.find((gap) => gap.claim === qualifiedName(claim));
   const scheduledBackupMs = (
@@ -127,10 +85,13 @@ export function volumeReports({
     );
     return times.length === 0 ? undefined : Math.max(...times);
   };
-  const reportOf = (claim: Stored<'PersistentVolumeClaim'>): VolumeReport => {
+  const reportOf = (
+    claim: Stored<'PersistentVolumeClaim'>,
+    trash: TrashFacts | undefined,
+  ): VolumeReport => {
     const { namespace, name, annotations = {} } = claim.metadata;
-    const isHere = zoneRefusal(view, records, claim) === undefined;
-    const volume = isHere ? volumeOf(view, claim) : undefined;
+    const volume = ownVolumeOf(claim);
+    const machines = machinesOf(view, volume);
     const oldVolumeOf = annotations[OLD_VOLUME_OF];
     const newVolumeOf = annotations[NEW_VOLUME_OF];
     const move = [...moveRecords.list(records, `${namespace}/`).values()].find(
@@ -142,7 +103,7 @@ export function volumeReports({
         storageClassName: storageClassOf(claim),
         size: claim.status?.capacity?.['storage'] ?? claim.spec?.resources?.requests?.['storage'],
         otherZone: otherZoneOf(view, records, claim),
-        machines: machinesOf(view, volume),
+        machines,
         isLocal: volume !== undefined && isLocal(volume) && isApplicationClaim(claim),
         protection: protectionOfClaim({ view, records }, claim),
         lastBackup: timeText(
@@ -152,6 +113,7 @@ export function volumeReports({
         oldVolumeOf,
         newVolumeOf,
         movingTo: move?.node,
+        trashObstacle: trash && (trashObstacle(trash, { claim, volume, machines }) ?? null),
       },
     };
   };
@@ -161,13 +123,27 @@ export function volumeReports({
     singular: 'volumereport',
     kind: 'VolumeReport',
     description:
-      'For each claim: the machines that have its data, the loss that it would survive now, and its last consistent backup.',
+      'For each claim: the machines that have its data, the loss that it would survive now, and its last consistent ' +
+      'backup. With the query `trash=true`, those machines are asked, and `trashObstacle` says why the trash would ' +
+      'not keep the data of a claim that is deleted now.',
     verbs: ['list'],
-    handler: ({ namespace }) => {
-      const items = [
+    handler: async ({ namespace, query }) => {
+      const claims = [
         ...view.list('PersistentVolumeClaim', namespace || undefined),
         ...absentClaims(view, records, namespace),
-      ].map((claim) => ({ kind: 'VolumeReport', apiVersion, ...reportOf(claim) }));
+      ];
+      const trash =
+        query.get('trash') === 'true'
+          ? await readTrashFacts(
+              deps,
+              claims.flatMap((claim) => machinesOf(view, ownVolumeOf(claim))),
+            )
+          : undefined;
+      const items = claims.map((claim) => ({
+        kind: 'VolumeReport',
+        apiVersion,
+        ...reportOf(claim, trash),
+      }));
       return reply({ kind: 'VolumeReportList', apiVersion, metadata: {}, items });
     },
   };
