@@ -49,7 +49,7 @@ spec:
             - |
               require('node:http')
                 .createServer((_, response) => response.end('here'))
-                .listen(Number(process.env.SKEIN_PORT_HTTP), process.env.SKEIN_POD_IP);
+                .listen(Number(process.env.SKEIN_PORT_HTTP), process.env.SKEIN_POD_IP, () => console.log('listening'));
           ports: [{ name: http, containerPort: 8080 }]
 ---
 apiVersion: v1
@@ -354,6 +354,12 @@ async function upgradeFrom(version: ReleasedVersion): Promise<void> {
       () => podsOf(zone, 'web'),
       (all) => all.length === 3 && all.every(isReady),
     );
+    // Without a probe, a pod is ready before its server listens.
+    for (const pod of pods)
+      await eventually(
+        () => zone.skein('ada', ['logs', nameOf(pod)]),
+        ({ out }) => out.includes('listening'),
+      );
     addresses = await Promise.all(
       NAMES.map(async (name) => (await zone.status(name)).nodeAddress!),
     );
