@@ -33,6 +33,8 @@ import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts'
 import { noteWrites } from '../../duties/event-notes.ts';
 import { GATEWAY_DUTY, planClaims } from '../claim-recording.ts';
 import { TABLE, withRouteTable } from '../table-keys.ts';
+import { networkRecord } from '../../../objects/routing/zone-network.ts';
+import { awaitsService } from './gateway-service-controller.ts';
 import { classStatus, gatewayStatus, routeStatus } from './gateway-status.ts';
 import { NO_REMOTE_ADDRESSES } from '../../../objects/global-dns/public-addresses.ts';
 import type { RemoteAddresses } from '../../../objects/global-dns/public-addresses.ts';
@@ -111,7 +113,7 @@ function planBootstrap(
 }
 
 function statusOf(
-  view: ObjectView,
+  { view, records }: { readonly view: ObjectView; readonly records: StoreView },
   kind: Kind,
   object: KubernetesObject,
   now: string,
@@ -132,6 +134,7 @@ function statusOf(
       now,
       ofOthers,
       remote.of(GATEWAY_KINDS.Gateway, object),
+      awaitsService(object as Gateway, view, records),
     );
   }
   const route = object as GatewayRoute;
@@ -170,7 +173,16 @@ export function gatewayController(
     const object = view.get(kind, namespace, own);
     const table = routes.table();
     const status =
-      object && statusOf(view, name, object, timestamp(moment.nowMs), ports, table, remote);
+      object &&
+      statusOf(
+        { view, records: store.view },
+        name,
+        object,
+        timestamp(moment.nowMs),
+        ports,
+        table,
+        remote,
+      );
     if (object === undefined || status === undefined) return NO_PLAN;
     // Keys are reconciled often, so a problem that has an Event is not counted again.
     const notes = notesOf(name, object, table).filter(
@@ -197,6 +209,7 @@ export function gatewayController(
       const stops = [
         ports.watch(() => concerned(allKeys(view))),
         remote.watch(() => concerned(keysOfKind(view, 'Gateway'))),
+        networkRecord.watch(store, () => concerned(keysOfKind(view, 'Gateway'))),
         watchKey(store, levelKey, raised),
       ];
       return () => stops.forEach((stop) => stop());

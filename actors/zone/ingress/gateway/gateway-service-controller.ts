@@ -43,6 +43,27 @@ const RETRY_MS = 600_000;
 const keyOf = ({ metadata }: Gateway): string => workKey(metadata?.namespace, metadata?.name);
 const allKeys = (view: ObjectView): readonly string[] => listGateway(view, 'Gateway').map(keyOf);
 
+/** Undefined if the Gateway shares the machines' ports. */
+function wantedServiceName(
+  gateway: Gateway,
+  view: ObjectView,
+  records: StoreView,
+): string | undefined {
+  const isWanted =
+    isOurs(gateway, view) &&
+    gateway.spec.listeners.some(isProtocolServed) &&
+    networkOf(records).pool.length > 0;
+  return isWanted ? serviceNameOf(gateway) : undefined;
+}
+
+/** Whether this controller has yet to create the Gateway's Service. */
+export function awaitsService(gateway: Gateway, view: ObjectView, records: StoreView): boolean {
+  const name = wantedServiceName(gateway, view, records);
+  return (
+    name !== undefined && view.get('Service', gateway.metadata?.namespace ?? '', name) === undefined
+  );
+}
+
 /** The desired Service, without its allocated addresses and ports. */
 function wantedService(gateway: Gateway, name: string): Service {
   const { labels = {}, annotations = {} } = gateway.spec.infrastructure ?? {};
@@ -243,12 +264,8 @@ function reconcile(view: ObjectView, records: StoreView, key: string, moment: Mo
   // The objects that the Gateway owns are deleted with it.
   if (gateway === undefined || gateway.metadata?.deletionTimestamp !== undefined) return NO_PLAN;
   const own = serviceOf(gateway, view);
-  const serviceName = serviceNameOf(gateway);
-  const isWanted =
-    isOurs(gateway, view) &&
-    gateway.spec.listeners.some(isProtocolServed) &&
-    networkOf(records).pool.length > 0;
-  if (!isWanted || serviceName === undefined) {
+  const serviceName = wantedServiceName(gateway, view, records);
+  if (serviceName === undefined) {
     if (own === undefined) return NO_PLAN;
     const freed = releaseAddresses(own.spec, undefined, {
       view: records,

@@ -83,6 +83,7 @@ export function classStatus({ metadata, status }: GatewayClass, now: string): ob
 }
 
 interface GatewayStatus {
+  readonly addresses?: readonly unknown[];
   readonly conditions?: readonly GatewayCondition[];
   readonly listeners?: readonly {
     readonly name: string;
@@ -92,7 +93,8 @@ interface GatewayStatus {
 
 /**
  * Computes a Gateway's status; undefined for a Gateway of another controller. `ofOthers` lists the ports that other
- * objects own, and `remote` the Gateway's addresses in other zones.
+ * objects own, and `remote` the Gateway's addresses in other zones. With `awaitsService`, it is about to get an address
+ * of the pool.
  */
 export function gatewayStatus(
   gateway: Gateway,
@@ -101,6 +103,7 @@ export function gatewayStatus(
   now: string,
   ofOthers: readonly ClosedNode[] = [],
   remote: readonly (readonly string[])[] = [],
+  awaitsService = false,
 ): object | undefined {
   const read = table.gateways.get(`${gateway.metadata?.namespace}/${gateway.metadata?.name}`);
   if (read === undefined) return undefined;
@@ -123,10 +126,15 @@ export function gatewayStatus(
         )
       : (own.status?.loadBalancer?.ingress ?? []).map(({ ip = '' }) => ip);
   const listed = own === undefined ? statusAddresses(view, values, remote) : values;
-  const addresses = listed.map((value) => ({ type: 'IPAddress', value }));
+  // A client that took the machines' addresses would lose them a moment later. Those in use stay until then.
+  const isPending = awaitsService && (old?.addresses ?? []).length === 0;
+  const addresses = (isPending ? [] : listed).map((value) => ({ type: 'IPAddress', value }));
   const isWanted = ({ port }: ClosedNode): boolean =>
     listeners.some(({ listenPort }) => listenPort.port === port);
   const conflicts = describeNodes(closed.filter(isWanted));
+  const addressVerdict = isPending
+    ? { reason: 'AddressNotAssigned', message: 'its Service has not been created yet' }
+    : (addressProblem(gateway, values, conflicts) ?? { message: conflicts });
   const conditions = conditionsOf(old?.conditions, generation, now, {
     Accepted: overBudget ?? acceptance(read, problems),
     Programmed:
@@ -134,7 +142,7 @@ export function gatewayStatus(
         ? { reason: 'Invalid', message: 'none of its listeners can be served' }
         : machines.length === 0
           ? { reason: 'AddressNotAssigned', message: unanswered(closedNodes(nodes)) }
-          : (addressProblem(gateway, values, conflicts) ?? { message: conflicts }),
+          : addressVerdict,
   });
   return {
     addresses,

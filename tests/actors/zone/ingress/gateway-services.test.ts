@@ -11,7 +11,10 @@ import { objectKey, storeKey } from '../../../../actors/objects/store/object-key
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import type { Plan } from '../../../../actors/zone/duties/controller.ts';
 import { gatewayServiceController } from '../../../../actors/zone/ingress/gateway/gateway-service-controller.ts';
-import { createSeededRandom } from '../../../../runtime/index.ts';
+import { gatewayController } from '../../../../actors/zone/ingress/gateway/gateway-controller.ts';
+import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
+import { createPortWatch } from '../../../../actors/objects/routing/port-watch.ts';
+import { createSeededRandom, createSimulation } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import type { TestObject } from '../../../stored-objects.ts';
 
@@ -26,6 +29,17 @@ const front = (...ports: readonly number[]): TestObject =>
       },
     },
   }) as never;
+
+const SERVING_NODE: TestObject = {
+  kind: 'Node',
+  object: {
+    metadata: { name: 'a' },
+    status: {
+      addresses: [{ type: 'InternalIP', address: '192.0.2.1' }],
+      conditions: ['Ready', 'IngressReady'].map((type) => ({ type, status: 'True' })),
+    },
+  },
+};
 
 function scene() {
   const store = createMemoryStore();
@@ -47,7 +61,24 @@ function scene() {
   const decide = (): Plan => controller.reconcile(view, 'default/front', moment);
   const services = ({ writes }: Plan): readonly Service[] =>
     writes.filter(({ kind }) => kind === 'Service').map(({ object }) => object as Service);
-  return { put, add, decide, services };
+  /** Stores the status that the other controller gives the Gateway now. */
+  const report = (): { addresses: readonly string[]; isProgrammed: boolean } => {
+    const routes = createRouteWatch(store, view, createSimulation('gateway').peer('a').clock);
+    const { reconcile } = gatewayController(store, createPortWatch(store, view), routes);
+    for (const { object } of reconcile(view, 'Gateway/default/front', moment).writes) {
+      add({ kind: GATEWAY_KINDS.Gateway, object });
+    }
+    const { status } = view.get(GATEWAY_KINDS.Gateway, 'default', 'front') as unknown as {
+      status: { addresses: { value: string }[]; conditions: { type: string; status: string }[] };
+    };
+    return {
+      addresses: status.addresses.map(({ value }) => value),
+      isProgrammed: status.conditions.some(
+        (one) => one.type === 'Programmed' && one.status === 'True',
+      ),
+    };
+  };
+  return { put, add, decide, services, report };
 }
 
 describe('the Service of a Gateway', () => {
@@ -102,6 +133,24 @@ describe('the Service of a Gateway', () => {
       slices.flatMap(({ endpoints }) => endpoints.map((one) => one.addresses)),
       [['192.0.2.1']],
     );
+  });
+
+  it("is awaited by a new Gateway, which never reports the machines' addresses", () => {
+    const { add, decide, services, report } = scene();
+    add(SERVING_NODE);
+    assert.deepEqual(report(), { addresses: [], isProgrammed: false });
+    const status = { loadBalancer: { ingress: [{ ip: '198.51.100.1' }] } };
+    add({ kind: 'Service', object: { ...services(decide())[0]!, status } });
+    assert.deepEqual(report(), { addresses: ['198.51.100.1'], isProgrammed: true });
+  });
+
+  it("is not awaited by a Gateway that had the machines' addresses before there was a pool", () => {
+    const { put, add, report } = scene();
+    add(SERVING_NODE);
+    for (const pool of [[], ['198.51.100.0/28']]) {
+      put(networkKey, { services: ['10.96.0.0/16'], pool });
+      assert.deepEqual(report(), { addresses: ['192.0.2.1'], isProgrammed: true });
+    }
   });
 
   it('keeps the second address that somebody asked for', () => {
