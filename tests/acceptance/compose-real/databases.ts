@@ -23,6 +23,8 @@ export const POSTGRES: ImageRecipe = {
   env: { POSTGRES_ENTRYPOINT },
   script: `add_user postgres 999 /var/lib/postgresql
     for program in postgres initdb pg_isready; do add_programs / ${POSTGRES_HOME}/bin/$program; done
+    # It names the libraries outside the standard directories.
+    add_files / /etc/ld.so.cache
     add_files / /usr/share/postgresql/15 /usr/share/zoneinfo/UTC /usr/share/zoneinfo/GMT \\
       ${POSTGRES_HOME}/lib/plpgsql.so ${POSTGRES_HOME}/lib/dict_snowball.so
     install -d -o 999 -g 999 root/var/run/postgresql root/var/lib/postgresql/data
