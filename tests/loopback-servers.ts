@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, Socket } from 'node:net';
 import type { Issued } from './actors/api/certificates.ts';
 
 interface LoopbackServer {
@@ -20,12 +20,17 @@ export function loopbackServers(): (
   identity?: Issued,
 ) => Promise<LoopbackServer> {
   const servers: Server[] = [];
-  afterEach(() => servers.splice(0).forEach((server) => server.close().closeAllConnections()));
+  // `closeAllConnections` would leave out tunnels and unfinished TLS handshakes.
+  const sockets: Socket[] = [];
+  afterEach(() => {
+    for (const server of servers.splice(0)) server.close();
+    for (const socket of sockets.splice(0)) socket.destroy();
+  });
   return async (listener, identity) => {
     const server: Server = identity
       ? createHttpsServer({ key: identity.key, cert: identity.certificate }, listener)
       : createServer(listener);
-    servers.push(server);
+    servers.push(server.on('connection', (socket: Socket) => sockets.push(socket)));
     await once(server.listen(0, '127.0.0.1'), 'listening');
     const { port } = server.address() as AddressInfo;
     const host = `127.0.0.1:${port}`;

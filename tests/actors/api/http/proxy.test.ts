@@ -194,7 +194,7 @@ describe('a proxied request', () => {
   }
 
   it('is refused with a message when the listener does not speak HTTP', async () => {
-    const other = createTcpServer((socket) => socket.end('220 mail\r\n'));
+    const other = createTcpServer((socket) => socket.resume().end('220 mail\r\n'));
     other.listen(0, '127.0.0.1');
     await once(other, 'listening');
     const { port } = other.address() as AddressInfo;
