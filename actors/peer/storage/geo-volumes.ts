@@ -27,6 +27,7 @@ export function openGeoVolumes(
 ): GeoVolumes | undefined {
   if (snapshots === undefined) return undefined;
   const startedMs = clock.monotonicMs();
+  const upMs = (): number => clock.monotonicMs() - startedMs;
   const writableTerm: WritableTerm = async ({ metadata, spec }) => {
     const id = metadata.name;
     const primary = primaryOf(store.view, spec?.claimRef?.namespace ?? '');
@@ -47,15 +48,18 @@ export function openGeoVolumes(
       return volume && (refusalOf(asked) ?? volume);
     },
     attach: async (volume, asked) => {
-      if (primaryOf(store.view, asked.pod.metadata.namespace) !== undefined) {
-        // This machine may have been off while another zone took over.
+      const isReplicated = (): boolean =>
+        primaryOf(store.view, asked.pod.metadata.namespace) !== undefined;
+      // This machine may have been off while another zone took over. While it replays its log, its view may have the
+      // pod but not yet the primary record.
+      if (isReplicated() || !store.local(upMs()).ok) {
         const current = await store.barrier(BARRIER_TIMEOUT_MS);
         if (!current.ok) return current;
-        if (!hasCurrentCharter(store.view, federation.zones(), clock.monotonicMs() - startedMs))
-          return failed(
-            new SkeinError('unavailable', 'waiting to learn whether another zone has taken over'),
-          );
       }
+      if (isReplicated() && !hasCurrentCharter(store.view, federation.zones(), upMs()))
+        return failed(
+          new SkeinError('unavailable', 'waiting to learn whether another zone has taken over'),
+        );
       return refusalOf(asked) ?? attacher.attach(volume, asked);
     },
   };

@@ -257,4 +257,8 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found:
       'a claim that an isolated home zone creates again is a conflict, whose remedy keeps the data',
   },
+  {
+    sequence: '2701082097 files pg: failover; wait 15',
+    found: 'a former primary zone starts a writer while it replays its log after a power cut',
+  },
 ];
