@@ -12,6 +12,7 @@ import { untilMounted } from '../storage/claim-holder.ts';
 import type { NamedClaim } from '../storage/claim-pods.ts';
 import { undo } from '../storage/storage-context.ts';
 import {
+  EARLIER_MOVE,
   followMove,
   hasEnded,
   leftoverDataText,
@@ -135,8 +136,7 @@ export async function replaceClaim(
   if (isDryRun) return check().then(() => `would get its data as of ${chain.createdAt} (dry run)`);
   const present = await takeOver(context, claim, chain.createdAt);
   const leftover = present === undefined ? await leftoverDataText(context, claim.namespace) : '';
-  if (leftover !== '')
-    terminal.err(`An earlier restore or move has replaced a volume. ${leftover}`);
+  if (leftover !== '') terminal.err(EARLIER_MOVE + leftover);
   const move = await reportingHeldRequests(context, claim.namespace, async () =>
     followMove(context, present ?? (await start())),
   );

@@ -15,6 +15,7 @@ import { waitFor } from '../client/waiting.ts';
 
 /** Each move waits briefly, as for an unmount. That is not worth a line. */
 const BRIEF_WAIT_MS = 3_000;
+export const EARLIER_MOVE = 'An earlier restore or move has replaced a volume. ';
 
 export const hasEnded = ({ status }: VolumeMoveObject): boolean =>
   status.phase === 'done' || status.phase === 'failed';
@@ -122,11 +123,11 @@ export interface VolumeMoveOptions {
   readonly isDryRun: boolean;
 }
 
-/** Moves the claims within the zone that has the data of the first one. */
+/** Moves the claims within the zone that has the data of the first one. `note` names their old data. */
 export async function moveVolumes(
   context: StorageContext,
   { namespace, claims, node, storageClassName, isDryRun }: VolumeMoveOptions,
-): Promise<{ readonly move: VolumeMoveObject; readonly keepsOldData: boolean }> {
+): Promise<{ readonly move: VolumeMoveObject; readonly note: string }> {
   const client = await clientForClaim(context, namespace, claims[0]);
   const spec = { claims: [...claims], node, storageClassName };
   const finished = isDryRun
@@ -134,14 +135,14 @@ export async function moveVolumes(
     : await findFinishedMove({ ...context, client }, namespace, spec);
   if (finished !== undefined) {
     context.terminal.err('An earlier command has done this move, so nothing was changed now.\n');
-    return { move: finished, keepsOldData: await hasOldData(client, finished) };
+    const ownText = (await hasOldData(client, finished)) ? oldDataText(finished) : '';
+    return { move: finished, note: ownText + (await earlierDataText(client, finished)) };
   }
   const started = await startMove(client, namespace, spec, isDryRun);
+  if (isDryRun) return { move: started, note: '' };
   const there = { ...context, client };
-  const move = isDryRun
-    ? started
-    : await reportingHeldRequests(there, namespace, () => followMove(there, started));
-  return { move, keepsOldData: !isDryRun };
+  const move = await reportingHeldRequests(there, namespace, () => followMove(there, started));
+  return { move, note: oldDataText(move) + (await earlierDataText(client, move)) };
 }
 
 /** A cancelled move ends only when the pods that it is stopping are gone. */
@@ -193,24 +194,46 @@ export const oldDataText = ({ metadata, status }: VolumeMoveObject): string =>
     status.zone,
   );
 
+/** The claims in this zone that keep an old volume, each with the claim whose volume that was. */
+async function listOldClaims(
+  { api }: Client,
+  namespace: string,
+): Promise<readonly { readonly name: string; readonly oldVolumeOf: string }[]> {
+  const claims = await unlessUnavailable(
+    api.persistentVolumeClaims(namespace).list({ isOfOwnZone: true }),
+  );
+  return (claims ?? []).flatMap(({ metadata: { name, annotations, deletionTimestamp } }) => {
+    const oldVolumeOf = annotations?.[OLD_VOLUME_OF];
+    return oldVolumeOf === undefined || deletionTimestamp !== undefined
+      ? []
+      : { name, oldVolumeOf };
+  });
+}
+
+/** Names the old data that earlier moves of the same claims have left, whose commands may have been killed. */
+async function earlierDataText(
+  client: Client,
+  { metadata: { namespace }, status }: VolumeMoveObject,
+): Promise<string> {
+  // The move has succeeded, whatever becomes of this request.
+  const names = (await listOldClaims(client, namespace).catch(() => []))
+    .filter(({ name, oldVolumeOf }) =>
+      status.claims.some((moved) => moved.name === oldVolumeOf && moved.oldClaim !== name),
+    )
+    .map(({ name }) => name);
+  return names.length === 0 ? '' : EARLIER_MOVE + oldClaimsText(namespace, names, status.zone);
+}
+
 /** Names the old data that finished moves have left in the namespace, as after a command that was killed. */
 export async function leftoverDataText(
   context: OperationContext,
   namespace: string,
 ): Promise<string> {
-  const { api } = context.client;
-  const ownZone = { isOfOwnZone: true };
+  const moves = context.client.api.volumeMoves(namespace);
   // Until its pods run, a move may go back to the old data.
-  for (const move of (await unlessUnavailable(api.volumeMoves(namespace).list(ownZone))) ?? [])
+  for (const move of (await unlessUnavailable(moves.list({ isOfOwnZone: true }))) ?? [])
     if (move.status.phase === 'starting') await followMove(context, move);
-  const claims = await unlessUnavailable(api.persistentVolumeClaims(namespace).list(ownZone));
-  const names = (claims ?? [])
-    .map(({ metadata }) => metadata)
-    .filter(
-      ({ annotations, deletionTimestamp }) =>
-        annotations?.[OLD_VOLUME_OF] !== undefined && deletionTimestamp === undefined,
-    )
-    .map(({ name }) => name);
+  const names = (await listOldClaims(context.client, namespace)).map(({ name }) => name);
   return names.length === 0
     ? ''
     : oldClaimsText(namespace, names, await zoneAmongSeveral(context.client));

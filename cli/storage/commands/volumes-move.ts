@@ -3,13 +3,7 @@
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { namespaceFlag, type Command } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
-import {
-  claimsOfMove,
-  movedText,
-  oldDataText,
-  cancelVolumeMove,
-  moveVolumes,
-} from '../volume-moves.ts';
+import { claimsOfMove, movedText, cancelVolumeMove, moveVolumes } from '../volume-moves.ts';
 import { claimNameOf } from '../volume-flags.ts';
 
 export const volumesMoveCommand: Command = {
@@ -45,7 +39,7 @@ export const volumesMoveCommand: Command = {
       return terminal.out(`${claim}: the move is cancelled, and the data stays where it was\n`);
     }
     const isDryRun = args.isSet('dry-run') === true;
-    const { move, keepsOldData } = await moveVolumes(context, {
+    const { move, note } = await moveVolumes(context, {
       namespace,
       claims: [claim, ...others],
       node: to === 'any' ? undefined : to,
@@ -56,6 +50,6 @@ export const volumesMoveCommand: Command = {
     if (isDryRun)
       return terminal.out(`${claimsOfMove(move)} would move to ${move.status.node} (dry run)\n`);
     terminal.out(movedText(move));
-    return terminal.err(keepsOldData ? oldDataText(move) : '');
+    return terminal.err(note);
   },
 };

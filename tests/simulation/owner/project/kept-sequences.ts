@@ -50,4 +50,6 @@ export const KEPT_PROJECT_SEQUENCES: Readonly<Record<string, string>> = {
     '93 project agent budget declared routed: add aws 2; protect machine; schedule; wait 20; upgrade crashing kill=3; again; wait 15; add aws 1; wait 15; reboot all',
   'a database that was replaced while its peer was away ends before its successor starts':
     '500042 project routed: add aws 1; wait 20; reboot second; wait 15; deploy web; wait 1; reboot web; stop-peer first 20; wait 15; look; deploy db',
+  'a volume move names the old data of an earlier move whose command was killed':
+    '1 project: add aws 1; wait 20; move-volume second kill=1; wait 30; move-volume first',
 };
