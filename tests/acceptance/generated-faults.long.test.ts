@@ -23,8 +23,8 @@ import { currentArchive } from '../e2e/released-build.ts';
 import { useSite } from './site-fixture.ts';
 
 const [FIRST = 1, COUNT = 48] = process.env['SKEIN_SEEDS']?.split(':').map(Number) ?? [];
-/** More applications than these would slow each other down on two cores. */
-const BATCH = 16;
+/** Sixteen applications can saturate two cores. Requests then pile up, and harmless changes count as faults. */
+const BATCH = 10;
 const ALONE_TIMEOUT_MS = 60 * 60_000;
 const CONCURRENT_STARTS = 4;
 /** Rollouts of all applications at once would slow the others down. */
