@@ -24,6 +24,7 @@ const COMMITS = {
   '0.2.0': 'df0274bb',
   '0.3.0': '8ddf11ba',
   '0.4.0': '8c7981a3',
+  '0.5.0': '3db3760b',
 } as const;
 const CACHE = resolve('node_modules/.cache/releases');
 const COMMAND_TIMEOUT_MS = 15 * 60_000;

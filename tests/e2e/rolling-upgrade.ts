@@ -23,6 +23,7 @@ const FORMAT_LEVELS: Readonly<Record<ReleasedVersion, number>> = {
   '0.2.0': 2,
   '0.3.0': 3,
   '0.4.0': 4,
+  '0.5.0': 5,
 };
 /** Between an answer and the next request. */
 const REST_MS = 100;

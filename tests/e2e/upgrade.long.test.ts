@@ -2,4 +2,4 @@
 
 import { describeUpgradesFrom } from './rolling-upgrade.ts';
 
-describeUpgradesFrom('0.1.0', '0.2.0', '0.3.0');
+describeUpgradesFrom('0.1.0', '0.2.0', '0.3.0', '0.5.0');
