@@ -47,6 +47,7 @@ export function createInstalledMachine(
 ): InstalledMachine {
   const machine = site.machine(name);
   let state: ReturnType<SiteMachine['state']> = 'bare';
+  let isDestroyed = false;
   let [boots, reboots, outageCount] = [0, 0, 0];
   let seen: { readonly systemd?: number | undefined; readonly hasSsh?: boolean } = {};
   /** The power is switched in turn. */
@@ -65,7 +66,8 @@ export function createInstalledMachine(
   };
   const readState = (): typeof state => {
     const hasUnit = existsSync(join(machine.root, UNIT_FILE));
-    if (state === 'bare' && hasUnit) state = 'installed';
+    // An installation that fails removes its unit, and the repeated command installs it again.
+    if (hasUnit && !isDestroyed && (state === 'bare' || state === 'gone')) state = 'installed';
     if (state !== 'bare' && !hasUnit) state = 'gone';
     return state;
   };
@@ -105,6 +107,7 @@ export function createInstalledMachine(
     powerOff,
     destroy: () => {
       powerOff();
+      isDestroyed = true;
       state = 'gone';
     },
   };
