@@ -139,30 +139,64 @@ export async function usesKernelWireGuard(site: Site): Promise<void> {
   assert.ok((await readReceivedBytes()) - before >= 100_000);
 }
 
+const WRITE_BYTES = 2 * 2 ** 20;
+
+interface Traffic {
+  /** The data that DRBD has received, on either machine. */
+  readonly replicatedBytes: number;
+  /** What has passed the WireGuard link of m3, in either direction. */
+  readonly linkBytes: number;
+}
+
+async function readTraffic(site: Site): Promise<Traffic> {
+  const statuses = await Promise.all(
+    ['m1', 'm3'].map((name) => site.machine(name).run('cat /proc/drbd')),
+  );
+  const receivedKib = [...statuses.join('').matchAll(/\bnr:(\d+)/g)].map(([, kib]) => Number(kib));
+  const linkBytes = await site
+    .machine('m3')
+    .run('cd /sys/class/net/skein-wire/statistics; echo $(($(cat rx_bytes) + $(cat tx_bytes)))');
+  return {
+    replicatedBytes: 1024 * receivedKib.reduce((sum, kib) => sum + kib, 0),
+    linkBytes: Number(linkBytes),
+  };
+}
+
+/** Writes to the replicated volume while both peers are stopped, and returns the traffic of that time. */
+async function writeWithoutPeers(site: Site): Promise<Traffic> {
+  const onBoth = (script: string): Promise<unknown> =>
+    Promise.all(['m1', 'm3'].map((name) => site.machine(name).run(script)));
+  await onBoth('kill -STOP $(systemctl show -P MainPID skein)');
+  try {
+    const before = await readTraffic(site);
+    await onBoth(`for data in /run/skein/replicated/*/data; do
+      if [ -d $data ]; then dd if=/dev/urandom of=$data/large bs=${WRITE_BYTES} count=1 iflag=fullblock conv=fsync; fi
+    done`);
+    const after = await readTraffic(site);
+    return {
+      replicatedBytes: after.replicatedBytes - before.replicatedBytes,
+      linkBytes: after.linkBytes - before.linkBytes,
+    };
+  } finally {
+    await onBoth('kill -CONT $(systemctl show -P MainPID skein)');
+  }
+}
+
 /** The writes of a pod pass the WireGuard link, also while both peers are stopped. */
 async function assertReplicatesInWireGuard(site: Site): Promise<void> {
-  const machines = ['m1', 'm3'].map((name) => site.machine(name));
   for (const name of ['m1', 'm3'])
     await untilOn(site, name, 'nft list set ip skein wired-replicas', /elements/);
   // The doctor fails because of the zone that was switched off.
   await shows(site, 'skein doctor || true', /^(?![^]*unencrypted)[^]*peers answered/);
-  const readBytes = async (): Promise<number> =>
-    Number(
-      await machines[1]!.run(
-        'cd /sys/class/net/skein-wire/statistics; expr $(cat rx_bytes) + $(cat tx_bytes)',
-      ),
-    );
-  const signal = (name: string): Promise<unknown> =>
-    Promise.all(machines.map((one) => one.run(`kill -${name} $(systemctl show -P MainPID skein)`)));
-  await signal('STOP');
-  const before = await readBytes();
-  const write =
-    'for data in /run/skein/replicated/*/data; do [ -d $data ] && dd if=/dev/urandom of=$data/large bs=1M count=2 conv=fsync; done; true';
-  await Promise.all(machines.map((one) => one.run(write)));
-  const bytes = (await readBytes()) - before;
-  await signal('CONT');
-  assert.doesNotMatch(await machines[1]!.readPeerLog(), /another program has changed/);
-  assert.ok(bytes >= 2 * 2 ** 20, `${bytes} bytes passed the link`);
+  // The clocks of the two VMs run at different rates, so a replica can time out on the other and reconnect. Only a
+  // write that was replicated shows the path.
+  const { linkBytes } = await eventually(
+    () => writeWithoutPeers(site),
+    ({ replicatedBytes }) => replicatedBytes >= WRITE_BYTES,
+    EMULATED_HANG_MS,
+  );
+  assert.doesNotMatch(await site.machine('m3').readPeerLog(), /another program has changed/);
+  assert.ok(linkBytes >= WRITE_BYTES, `${linkBytes} bytes passed the link`);
 }
 
 export async function movesReplicatedVolume(site: Site): Promise<void> {
