@@ -2,7 +2,7 @@
 // the documentation and the examples into an archive. For other CPU architectures: `npm run package -- x64 arm64`.
 //
 //   dist/release/skein-linux-x64                 runs on a machine without Node
-//   dist/release/skein-0.5.0-linux-x64.tar.gz    the same as `skein`, docs/, examples/, licences, sbom.cdx.json
+//   dist/release/skein-0.6.0-linux-x64.tar.gz    the same as `skein`, docs/, examples/, licences, sbom.cdx.json
 
 import {
   copyFileSync,

@@ -1,3 +1,3 @@
 // The version of this program; a test compares it with package.json.
 
-export const version = '0.5.0';
+export const version = '0.6.0';

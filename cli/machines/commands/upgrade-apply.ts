@@ -32,7 +32,7 @@ const apply: Command = {
   examples: [
     'skein upgrade apply',
     'skein upgrade apply --zone all',
-    'skein upgrade apply skein-0.5.0-linux-x64.tar.gz skein-0.5.0-linux-arm64.tar.gz',
+    'skein upgrade apply skein-0.6.0-linux-x64.tar.gz skein-0.6.0-linux-arm64.tar.gz',
     "skein upgrade apply --ssh 'admin@{name}'",
   ],
   run: async ({ args, terminal, session, report }) => {
