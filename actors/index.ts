@@ -11,8 +11,6 @@ export {
   sealVolume,
   type BackupFile,
 } from './peer/host/restore/backup-on-disk.ts';
-/** @public Programs beside a built checkout of 0.4.0 can import it. */
-export { homeNamespacesIn } from './peer/host/restore/backup-on-disk.ts';
 export { protectPeer } from './objects/containers/processes/peer-protection.ts';
 export { hostPeer } from './peer/host/host.ts';
 export { describeAddresses } from './peer/host/addresses/address-summary.ts';
@@ -108,7 +106,6 @@ export { isGeoVolume } from './objects/storage/geo-volumes.ts';
 export { BUILT_IN_TAR_IMAGE } from './objects/images/built-in-image.ts';
 export { holderPod } from './objects/storage/holder-pod.ts';
 export type { KindName, ObjectTypes, Stored } from './kinds/kinds.ts';
-/** @public Programs beside a built checkout of 0.4.0 can import `localClaims`. */
 export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';
 export { startWatchdog } from './peer/host/watchdog/watchdog.ts';
 export { imagePrefixOf, namespaceOfImage } from './kinds/values/namespace-image.ts';
@@ -135,14 +132,12 @@ export { GOAL_CLASSES, GOALS, SURVIVE } from './objects/storage/survival-goal.ts
 export type { SurvivalGoal } from './objects/storage/survival-goal.ts';
 export { BACKED_UP_AT } from './objects/storage/volume-claims.ts';
 export { OLD_VOLUME_OF } from './objects/storage/volume-moves.ts';
-/** @public Programs beside a built checkout of 0.4.0 can import it. */
 export { isAuxiliaryClaim } from './objects/storage/volume-moves.ts';
 export { CLAIM_ZONES } from './objects/federation/claim-zones.ts';
 export { UNDELETED_CLAIM, undeletedVolumeName } from './objects/storage/volume-trash.ts';
 export { USEFUL_LIMIT_MS } from './objects/federation/writer-status.ts';
 export { isPrivate } from './objects/routing/machine-ports.ts';
 export { moduleRemedyHere } from './node/storage/kernel-modules.ts';
-/** @public Released packages export these. */
 export type { ClaimForecast, Forecast, WorkloadForecast } from './resources/protection/forecast.ts';
 export type { MoveSpec } from './resources/protection/move-request.ts';
 export type { VolumeMoveObject } from './resources/protection/move-resource.ts';
@@ -249,3 +244,4 @@ export {
   TEMPORARY_LABEL,
 } from './kinds/meta/temporary-objects.ts';
 export { podSpecOf } from './objects/federation/spread-images.ts';
+export { FIRST_LEVEL, OLDEST_LEVEL } from '../consensus/index.ts';

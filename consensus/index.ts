@@ -48,6 +48,8 @@ export {
   levelWith,
   LEVELS,
   NEWEST_LEVEL,
+  OLDEST_LEVEL,
+  oldLevelError,
   raiseLevel,
   hasLevelFeature,
 } from './store/format-levels.ts';
@@ -55,7 +57,7 @@ export type { LevelFeature } from './store/format-levels.ts';
 export { absentKey, atRevision, noWritesAfter, unchangedKey } from './store/compares.ts';
 export { watchAlways, watchKey, watchPrefix } from './store/resumable-watch.ts';
 export { defineRecord, defineRecords } from './store/typed-record.ts';
-export type { RecordValue, TypedRecord, TypedRecords } from './store/typed-record.ts';
+export type { PutOperation, RecordValue, TypedRecord, TypedRecords } from './store/typed-record.ts';
 export { readValues } from './store/state-values.ts';
 export { endOfKeys, prefixEnd } from './store/store.ts';
 export type {

@@ -57,7 +57,7 @@ export type {
   StepContext,
 } from './reconcile-loop.ts';
 export { readBuffered } from './read-buffered.ts';
-export { FROZEN_WORDING, hasReason, reasonField } from './refusal-reasons.ts';
+export { hasReason, reasonField } from './refusal-reasons.ts';
 export { createRingLogger } from './ring-logger.ts';
 export type { LogLine, RingLogger } from './ring-logger.ts';
 export { captureProgram, runProgram } from './run-program.ts';

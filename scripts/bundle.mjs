@@ -196,12 +196,11 @@ const frequentCommandsOnly = {
   },
 };
 
-/** The package's public entry points. package.json maps import paths to them. */
-const EXPORTED = ['runtime', 'mesh', 'consensus', 'actors'];
 const PARTS = {
   main: 'dist/cli/main.js',
   commands: 'dist/cli/program.js',
-  ...Object.fromEntries(EXPORTED.map((name) => [name, `dist/cli/exports/${name}.js`])),
+  // For the tests and benchmarks that run a bundled peer in their own process.
+  host: 'dist/actors/peer/host/host.js',
 };
 
 /** Builds the script `name`. It exports a function for each part, which runs that part and returns its exports. */
@@ -235,20 +234,6 @@ const ofLibraries = await buildScripts({
 });
 await build({ ...shape, entryPoints: { scripts: 'dist/cli/start/main.js' } });
 writeFileSync(join(outdir, 'skein.js'), await formatLauncher(), { mode: 0o755 });
-for (const part of EXPORTED) {
-  const { metafile } = await build({
-    entryPoints: [PARTS[part]],
-    format: 'esm',
-    metafile: true,
-    write: false,
-  });
-  const names = Object.values(metafile.outputs)[0].exports.join(', ');
-  const exports = `export const { ${names} } = scripts.exportsOf('skein').${part}();`;
-  writeFileSync(
-    join(outdir, `${part}.js`),
-    `import { scripts } from './scripts.js';\n${exports}\n`,
-  );
-}
 execFileSync(process.execPath, [join('scripts', 'compile.mjs'), outdir], { stdio: 'inherit' });
 
 // Helper programs that outlive a peer are bundled separately, and share no file with the peer's program.

@@ -11,6 +11,7 @@ const TURNS = {
   go: 19_994,
   packaging: 19_995,
   acceptance: 19_996,
+  'released-data': 19_997,
 } as const;
 
 type End = () => void;

@@ -57,7 +57,6 @@ describe('the source', () => {
 
   it('reads the wording of a message only where there can be no code', () => {
     onlyIn(READS_WORDING, [
-      'runtime/refusal-reasons.ts',
       // The errors of other programs and libraries. List each use in docs/internals/other-programs.md.
       'actors/kinds/custom/object-rules.ts',
       'actors/node/containers/cri/',

@@ -58,11 +58,6 @@ export interface ApiOptions {
   readonly accountTokens: AccountTokens;
   /** Set on a light peer, which lacks most ServiceAccounts and pods. */
   readonly reviewAccountToken?: TokenReview;
-  /**
-   * Whether the Raft leader may still run Skein's first release, which refuses status writes that change other fields,
-   * and resizes of running pods. Default: no.
-   */
-  readonly mayLeaderBeOlder?: () => boolean;
   /** Called after a user's write of a kind with a change history, and after the deletion of a namespace. */
   readonly onUserWrite?: ((write: UserWrite) => void) | undefined;
   readonly extras: ExtraResources;

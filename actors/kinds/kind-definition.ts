@@ -168,11 +168,6 @@ export interface KindForm<K extends KindId> {
   readonly selectableFields: Readonly<
     Record<string, (object: Readonly<ObjectTypes[K]>) => FieldValue>
   >;
-  /**
-   * The feature that all peers of the zone must support before an object of this kind can be created; see
-   * consensus/store/format-levels.ts.
-   */
-  readonly since?: 'alerts' | 'definitions' | 'zones';
 }
 
 /** A kind with its names in one group and version. */

@@ -1,6 +1,5 @@
 // Creates the API server of a peer.
 
-import { hasLevelFeature } from '../../consensus/index.ts';
 import { withAllZones } from '../api/all-zones/all-zones-api.ts';
 import { withRelayedUsers } from '../api/all-zones/relayed-user.ts';
 import { createApiHandler, type ApiHandler } from '../api/api-server.ts';
@@ -33,7 +32,6 @@ export function createPeerApi(
     canOpenSecrets: () => secretKeys?.isReady() ?? true,
     accountTokens: ports.api.accountTokens,
     ...(fullPeer !== undefined && { reviewAccountToken: reviewAtFullPeer(fullPeer) }),
-    mayLeaderBeOlder: () => !hasLevelFeature(store.view, 'status-metadata'),
     extras: [...ports.api.extras(parts), ...resources],
     memoryBytes: ports.zoneLog.memory?.bytes,
     audit: ports.api.audit,

@@ -62,6 +62,7 @@ export interface OpenedPeer {
   readonly options: PeerOptions;
   readonly ports: PeerPorts;
   readonly parts: OpenedParts;
+  readonly authorization: Authorization;
   /** Calls a server in the cluster through its Service. */
   readonly ask: CallService;
   readonly convert: Convert;

@@ -128,7 +128,7 @@ async function drain(
     nowMs: () => clock.monotonicMs(),
     observe: async () => ({
       ...viewFacts(objects.view),
-      surge: undefined,
+      mayMark: () => false,
       unplaceable: (pods) => pods,
     }),
     perform: async (action, maintenance) => {

@@ -26,7 +26,6 @@ import { createSealingStore, openedTransaction } from '../objects/store/sealing/
 import { readPeer } from '../zone/pki/records.ts';
 import type { SecretKeyring } from '../zone/pki/secret-key-distribution.ts';
 import { admitWrites } from './admitted-writes.ts';
-import { withFirstReleaseGuard } from './containers/first-release-streams.ts';
 import type { OpenedPeer } from './feature.ts';
 import { openFederation } from './federation/feature.ts';
 import { openLightLog, type LightLog } from '../light-peers/light-log.ts';
@@ -36,6 +35,8 @@ import { othersInZone, peerHealth } from './peer-health.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { OpenedParts } from '../resources/peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
+import { markAllMigrated } from '../objects/upgrade/migration.ts';
+import { MIGRATIONS } from '../resources/upgrade/migrations.ts';
 import { protocolAt } from '../objects/supported-level.ts';
 
 /** The components that the Raft log needs but that are built from its own content. They are set once they exist. */
@@ -135,7 +136,7 @@ export async function openZone(
   return { parts, admission, authorization, convert, extensions, webhooks, leaveLog, close };
 }
 
-async function joinMesh(
+function joinMesh(
   options: PeerOptions,
   ports: PeerPorts,
   system: ActorSystem,
@@ -143,7 +144,7 @@ async function joinMesh(
 ): Promise<Mesh> {
   const { clock, log } = ports;
   const { transport, timing } = ports.mesh;
-  const anyStreams = await createMesh({
+  return createMesh({
     transport,
     signer: ports.mesh.signer,
     system,
@@ -167,7 +168,6 @@ async function joinMesh(
     ...ports.mesh.revocations,
     ...(timing !== undefined && { timing }),
   });
-  return withFirstReleaseGuard(anyStreams);
 }
 
 async function openPartialReplica(
@@ -204,6 +204,8 @@ function openRaftLog(
     domain: options.labels['topology.kubernetes.io/zone'] ?? options.name,
     nameOf: (peer) => mesh.member(peer)?.facts.name ?? peer,
     isFounder: options.isFounder,
+    foundingWrites: [markAllMigrated(MIGRATIONS)],
+    mayMigrate: options.mayMigrate,
     isWitness: options.isWitness === true,
     health: peerHealth(mesh, clock),
     isWithdrawn: (peer) => isWithdrawn(known.objects, mesh.member(peer)?.facts.name),

@@ -22,6 +22,8 @@ export interface PeerOptions extends NodeSettings {
   readonly taints: readonly Taint[];
   /** Whether this peer creates the zone, unless a Raft log already exists on disk. */
   readonly isFounder: boolean;
+  /** The zone was stopped, and its data is migrated if it is too old for this release to serve. */
+  readonly mayMigrate?: boolean;
   /** A witness votes and stores the log. It has no Node, runs no pods and serves no Services. */
   readonly isWitness?: boolean;
   /** Whether pods are kept from the cloud's metadata service. */

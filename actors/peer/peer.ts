@@ -1,6 +1,7 @@
 // Composes one peer: the same parts over real adapters in production and over simulated ones in tests.
 //
-//   start: mesh -> Raft log -> write guard -> node -> features, in the order of features.ts -> duties -> API server
+//   start: mesh -> Raft log -> write guard -> migrations -> node -> features, in the order of features.ts
+//          -> duties -> API server
 //   stop:  at a shutdown of the machine, pods stop ->
 //          features are warned -> leadership is transferred -> features depart -> actors -> features, in reverse
 //          -> mesh -> Raft log
@@ -28,12 +29,12 @@ import { ownDuties } from './own-duties.ts';
 import { balancerActor } from '../zone/duties/balancer-actor.ts';
 import { dutyActor, type DutyMessage } from '../zone/duties/duty-actor.ts';
 import type { DutyDefinition } from '../zone/duties/duty.ts';
-import { gatedByFormatLevel } from '../zone/duties/format-level-gate.ts';
 import type { OpenedParts, PeerParts } from '../resources/peer-parts.ts';
 import { supervision } from './supervision.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { PeerPorts } from './peer-ports.ts';
 import { withTimeouts } from './port-timeouts.ts';
+import { migrateStoredData } from './upgrade/stored-data.ts';
 import { waitForAdmission } from './witness.ts';
 import { createPeerWriteGuard } from './write-guard.ts';
 
@@ -84,7 +85,7 @@ function spawnDuties(
 ): void {
   const duties = new Map<string, ActorRef<DutyMessage>>();
   for (const duty of definitions) {
-    const args = { definition: gatedByFormatLevel(duty, store), store, mesh, leaseMs };
+    const args = { definition: duty, store, mesh, leaseMs };
     const actor = system.spawn(`duty-${duty.name}`, dutyActor, args, supervision);
     if (duty.isMovable === true) duties.set(duty.name, actor);
   }
@@ -115,6 +116,7 @@ async function compose(
     options,
     ports,
     parts: zoneParts,
+    authorization,
     ask,
     convert,
     series,
@@ -133,6 +135,8 @@ async function compose(
     clock,
     log: log.child({ part: 'judge' }),
   });
+  await migrateStoredData(zoneParts, ports, closing.signal);
+  if (closing.signal.aborted) return undefined;
   await options.onParts?.(zoneParts);
 
   const openedNode = await openNode(options, ports, zoneParts, closing.signal);

@@ -51,7 +51,7 @@ export const seriesQuery = z.discriminatedUnion('type', [
 ]);
 export type SeriesQuery = z.infer<typeof seriesQuery>;
 
-/** The header of the stream. Peers of release 0.2 send an empty one. */
+/** The header of the stream. */
 export const seriesHeader = z.object({ user: z.string().optional() });
 
 const labels = z.array(z.string());

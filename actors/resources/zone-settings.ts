@@ -1,8 +1,8 @@
 // Settings of a zone as an API resource: one object named `zone`, stored in one record, and changed by a create.
 
 import type { z } from 'zod';
-import { hasLevelFeature, unchangedKey } from '../../consensus/index.ts';
-import type { LevelFeature, Operation, Store, TypedRecord } from '../../consensus/index.ts';
+import { unchangedKey } from '../../consensus/index.ts';
+import type { Operation, Store, TypedRecord } from '../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../api/extra-resources.ts';
 import { inNameOf } from '../objects/store/object-store.ts';
@@ -19,8 +19,6 @@ type Records = Pick<Store, 'view' | 'transact'>;
 interface ZoneSettings<Change, Value> extends Pick<ExtraResource, 'plural' | 'singular' | 'kind'> {
   readonly description: string;
   readonly record: TypedRecord<Value>;
-  /** Changes are refused until the zone's format level has this feature. Absent if earlier releases need not obey. */
-  readonly feature?: LevelFeature;
   readonly spec: z.ZodType<Change>;
   readonly show: () => { readonly spec: object; readonly status?: object };
   /** The value to store after the change. */
@@ -35,10 +33,6 @@ export function zoneSettings<Change, Value>(
   const object = (): object => ({ kind, apiVersion, metadata: { name: NAME }, ...settings.show() });
 
   const set: ExtraResource['handler'] = async (request) => {
-    if (settings.feature !== undefined && !hasLevelFeature(store.view, settings.feature)) {
-      const remedy = 'finish the upgrade first, with `skein upgrade finish`';
-      return refuse('invalid', `peers of an earlier release would ignore ${plural}: ${remedy}`);
-    }
     const change = parseSpec(spec, request);
     const next = change.ok ? settings.change(change.value, request) : change;
     if (!next.ok) return next;

@@ -6,7 +6,7 @@
 import { createHash, X509Certificate } from 'node:crypto';
 import { createClient, type Request, type Client } from '../client/client.ts';
 import type { PeerAccess } from '../client/kubeconfig/kubeconfig.ts';
-import { isNotFound, refused, wrongUsage, type CommandFailure } from '../shell/failure.ts';
+import { refused, wrongUsage } from '../shell/failure.ts';
 import type { CommandPorts } from '../client/command-ports.ts';
 
 export const SIGN_IN_PATH = '/sign-in';
@@ -38,10 +38,7 @@ const askOffer = (
   peer: PeerAccess,
   ports: CommandPorts,
 ): Promise<Pick<OpenedLink, 'authority' | 'issuers'>> =>
-  askOnce<OpenedLink>(peer, { path: SIGN_IN_PATH }, ports).catch((error: CommandFailure) => {
-    if (!isNotFound(error) && error.status?.code !== 401) throw error;
-    throw refused(`${peer.server} offers no sign-in: it needs Skein 0.3.0 or later.`);
-  });
+  askOnce<OpenedLink>(peer, { path: SIGN_IN_PATH }, ports);
 
 function isPinned(pem: string, pins: readonly string[]): boolean {
   const key = new X509Certificate(pem).publicKey.export({ type: 'spki', format: 'der' });

@@ -19,7 +19,7 @@ export interface WaitOptions<T> {
   readonly timeoutText?: (value: T) => string;
   readonly intervalMs?: number;
   /** The first value, if the caller has one, such as the response to its write. */
-  readonly initial?: T;
+  readonly initial?: T | undefined;
   /** Lines for standard error about a value that is not final yet. Each line is printed once. */
   readonly progress?: (value: T, waitedMs: number) => readonly (string | undefined)[];
   /** Called whenever the value is not final yet. */

@@ -14,8 +14,7 @@ export interface Alert extends AnyObject {
     readonly why?: string;
   };
   readonly status: {
-    /** Absent at a peer of an earlier release. */
-    readonly state?: 'firing' | 'recovering';
+    readonly state: 'firing' | 'recovering';
     readonly since: string;
     readonly told: readonly { readonly receiver: string; readonly at: string }[];
     readonly partOf?: string;

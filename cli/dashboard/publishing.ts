@@ -3,7 +3,6 @@
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
 import type { Client } from '../client/client.ts';
 import { refused } from '../shell/failure.ts';
-import { requireAccessApi } from '../access/revocation.ts';
 
 /** Peers read the published name from the Ingress of this name: `actors/objects/users/published-host.ts`. */
 export const DASHBOARD_INGRESS = { name: 'skein-dashboard', namespace: 'kube-system' };
@@ -65,8 +64,6 @@ export async function publishDashboard(
 ): Promise<void> {
   const { api } = client;
   const { name, namespace } = DASHBOARD_INGRESS;
-  // An earlier release would leave the Service without endpoints.
-  await requireAccessApi(client, api.users.list());
   const ingressClass = await api.ingressClasses.find(INGRESS_CLASS);
   if (ingressClass === undefined) throw refused('The IngressClass skein is missing: create it.');
   const { annotations: before = {}, resourceVersion } = ingressClass.metadata;

@@ -2,7 +2,7 @@
 
 import type { Forecast } from '../../actors/index.ts';
 import { formatTable } from '../output/table.ts';
-import type { EvacuationOfAnyRelease as Evacuation } from '../client/api/zone-resources.ts';
+import type { Evacuation } from '../../actors/index.ts';
 import { priceText, replicasText } from '../zones/evacuation-text.ts';
 
 type Status = Evacuation['status'];
@@ -32,7 +32,7 @@ const moveRows = ({ moves }: Status): readonly (readonly string[])[] =>
 
 function notes(
   zone: string,
-  { missingMillis, writes, keepsMajority, stops, stays, volumes = [] }: Status,
+  { missingMillis, writes, keepsMajority, stays, volumes = [] }: Status,
 ) {
   const lines = Object.entries(missingMillis).map(
     ([other, millis]) =>
@@ -49,10 +49,6 @@ function notes(
         : `Writes to ${writes.join(', ')} pause for about 35 s, until another zone is their home zone.`,
     );
   }
-  if (stops === undefined)
-    lines.push(
-      'This peer runs an earlier release, which does not list StatefulSets, Jobs and CronJobs.',
-    );
   if (stays === undefined)
     lines.push(
       `Namespaces that this zone does not have, and bare pods, are listed only by a peer of ${zone}.`,

@@ -43,7 +43,7 @@ export async function withImageResource<T>(
     }
     return work(imagesOfNamespace(client, namespace)).catch((second: unknown) => {
       if (!isUnavailable(second)) throw second;
-      const remedy = `The images of namespace ${namespace} need the role edit there, and Skein 0.4.0 or later on all peers.`;
+      const remedy = `The images of namespace ${namespace} need the role edit there.`;
       throw refused(`${message}\n${remedy}`, status);
     });
   }

@@ -7,7 +7,6 @@ import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { namespaceOfImage, type BlobStatus, type ReplicaStatus } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
-import { CommandFailure } from '../shell/failure.ts';
 import { throwIfInterrupted, type ArchivedBlob, type BlobDescriptor } from './image-archive.ts';
 import { imagesOfNamespace, withImageResource, type ImageResource } from './image-resource.ts';
 import { waitFor } from '../client/waiting.ts';
@@ -19,7 +18,6 @@ import { startProgressBar } from '../output/progress-bar.ts';
 const CHUNK_BYTES = 2 << 20;
 const REPLICATION_TIMEOUT_MS = 120_000;
 const REPLICATION_RETRY_MS = 100;
-const BAD_REQUEST = 400;
 const QUERIES_LIMIT = 8;
 const TRANSFERS_LIMIT = 4;
 
@@ -42,7 +40,6 @@ interface Progress {
 
 interface Transfer {
   readonly images: ImageResource;
-  readonly isCurrentPeer: boolean;
   readonly interrupted: AbortSignal;
 }
 
@@ -65,21 +62,9 @@ async function* chunksFrom(
   if (waiting.length > 0) yield waiting;
 }
 
-/** Undefined from a peer of release 0.2, which knows neither this request, nor `fetch`, nor compressed chunks. */
-const requestReplicas = (
-  images: ImageResource,
-  image: string,
-  digest: string,
-): Promise<ReplicaStatus | undefined> =>
-  images.create<ReplicaStatus>({ replicate: { image, digest } }).catch((error: unknown) => {
-    const isRefused = error instanceof CommandFailure && error.status?.code === BAD_REQUEST;
-    if (isRefused && images.kind === 'LoadedImage') return undefined;
-    throw error;
-  });
-
 /** Builders export layers uncompressed, so that only the layers that are sent need compressing. */
-async function encode(bytes: Buffer, mayCompress: boolean): Promise<object> {
-  const zipped = mayCompress ? await promisify(gzip)(bytes, { level: 1 }) : bytes;
+async function encode(bytes: Buffer): Promise<object> {
+  const zipped = await promisify(gzip)(bytes, { level: 1 });
   return zipped.length < bytes.length
     ? { data: zipped.toString('base64'), encoding: 'gzip' }
     : { data: bytes.toString('base64') };
@@ -96,7 +81,7 @@ function sendPiece(
 
 /** How much of the blob the peer has, from an earlier attempt or from other peers. */
 async function storedBytes(transfer: Transfer, blob: BlobDescriptor): Promise<number> {
-  const query = { offset: 0, data: '', ...(transfer.isCurrentPeer && { fetch: true }) };
+  const query = { offset: 0, data: '', fetch: true };
   let status = await sendPiece(transfer, blob, query);
   while (status.isFetching === true) status = await sendPiece(transfer, blob, query);
   return status.hereBytes;
@@ -130,7 +115,7 @@ async function sendBlobs(
     try {
       // The next chunk is read and compressed while the one before is on its way.
       for await (const bytes of chunksFrom(blob.content, blob.start)) {
-        const encoded = await encode(bytes, transfer.isCurrentPeer);
+        const encoded = await encode(bytes);
         await sending;
         if (failures.length > 0) return;
         sending = sendChunk(encoded, bytes.length).catch(
@@ -153,22 +138,18 @@ async function sendBlobs(
 /** Returns a warning if the image has too few replicas in the end. */
 async function awaitReplicas(
   client: Client,
-  request: () => Promise<ReplicaStatus | undefined>,
+  request: () => Promise<ReplicaStatus>,
   name: string,
   interrupted: AbortSignal,
   initial?: ReplicaStatus,
 ): Promise<string | undefined> {
   const status = await waitFor(client, interrupted, request, {
     until: (found) =>
-      found === undefined ||
       found.holders.length >= Math.min(found.desiredReplicas, found.availableMachines),
     initial,
     intervalMs: REPLICATION_RETRY_MS,
     timeoutMs: REPLICATION_TIMEOUT_MS,
   });
-  if (status === undefined) {
-    return `the peer runs an earlier release, and cannot confirm that a second machine stores ${name}: check with skein images`;
-  }
   const { holders, desiredReplicas, availableMachines } = status;
   if (holders.length >= desiredReplicas) return undefined;
   const stored = `${name} is stored only on ${holders[0] ?? 'the machine that received it'}`;
@@ -194,11 +175,12 @@ async function uploadTo(
   progress?: Progress,
 ): Promise<Upload> {
   const { digest } = image;
-  const request = (): Promise<ReplicaStatus | undefined> => requestReplicas(images, name, digest);
+  const request = (): Promise<ReplicaStatus> =>
+    images.create<ReplicaStatus>({ replicate: { image: name, digest } });
   const before = await request();
   // The name alone proves nothing: a zone that was restored from a backup has the name and no blobs.
-  const isStored = before !== undefined && before.holders.length > 0;
-  const transfer = { images, isCurrentPeer: before !== undefined, interrupted };
+  const isStored = before.holders.length > 0;
+  const transfer = { images, interrupted };
   const sent = isStored ? [] : await sendBlobs(transfer, image, progress);
   if (sent === undefined) return { sent: [], isIncomplete: true };
   if (!isStored) await images.create({ image: name, digest });

@@ -18,9 +18,6 @@ import { flagChanges } from './service/service-flags.ts';
 import { sshSponsor, type Sponsor } from './sponsor.ts';
 import { finishFounding, markFounder, unmarkFounder } from './zone-founding.ts';
 
-/** Earlier releases have no `skein install --prepare`. */
-const LACKS_PREPARE = /^0\.[0-3]\./;
-
 export interface FlagRequest {
   /** For `skein install` on each machine. */
   readonly passed: Arguments;
@@ -94,7 +91,6 @@ export async function prepareMachines(addition: Addition): Promise<void> {
     if (isMember || isReturning(machine)) noteKeptFlags(addition, machine);
     if (isMember) {
       installer.setOutcome(machine, `is the peer ${nameOf(machine)} already`);
-      if (LACKS_PREPARE.test(machine.peer?.version ?? '')) return;
       installer.show(machine, 'checking the installation');
       return installer.install(machine, [
         '--prepare',

@@ -57,14 +57,6 @@ export async function createUserData(
   });
   const { token, expiresAt } = status;
   const { id, secret } = unwrap(parseToken(token));
-  // A peer of an earlier release ignores the field, and its token would admit any machine.
-  const { spec } = await joinTokens.get(id);
-  if (spec.ephemeralMachines === undefined) {
-    await joinTokens.delete(id);
-    throw refused(
-      'The peer runs an earlier release: upgrade the zone first, with `skein upgrade apply`.',
-    );
-  }
   const downloadKey = `${id}.${Buffer.from(tokenKey(secret).publicKey).toString('base64')}`;
   const userData = userDataOf({ peers, authority, token, downloadKey, flags });
   const hosts = peers.map(({ api }) => new URL(api).hostname.replaceAll(/[[\]]/g, ''));

@@ -5,7 +5,7 @@ import { UNIT_FILE } from './service/systemd.ts';
 import { refused } from '../shell/failure.ts';
 import { PORT_CHECK_UNIT } from './port-probes.ts';
 import type { Remote } from './ssh.ts';
-import type { PeerStatusOfAnyRelease } from '../client/api/health-resources.ts';
+import type { PeerStatus } from '../../actors/index.ts';
 
 /** For the executable, and the packages that it installs. */
 const FREE_KIB_LIMIT = 1 << 20;
@@ -35,7 +35,7 @@ const INSPECT = [
 ].join('; ');
 
 /** What `skein status` prints. */
-type OwnStatus = PeerStatusOfAnyRelease['status'] & {
+type OwnStatus = PeerStatus['status'] & {
   readonly operations?: readonly { readonly title: string }[];
 };
 
@@ -94,9 +94,7 @@ export function parseInspection(output: string): Omit<Inspected, 'remote'> {
     hasService,
     unit: facts.has('ExecStart') ? `ExecStart=${facts.get('ExecStart')}` : undefined,
     ...(facts.has('founding') && { foundedFrom: facts.get('founding')! }),
-    peer: status.startsWith('{')
-      ? (JSON.parse(status) as PeerStatusOfAnyRelease).status
-      : undefined,
+    peer: status.startsWith('{') ? (JSON.parse(status) as PeerStatus).status : undefined,
   };
 }
 

@@ -17,7 +17,7 @@ export interface LeaveOptions {
 
 /**
  * The peer may be the only one that this computer can ask, and it exits before the zone records its departure. So a
- * request stays open until it has left. Resolves with false if the peer cannot tell, as up to 0.4.0.
+ * request stays open until it has left. Resolves with false if the request fails.
  */
 async function hasLeft({ api }: Client): Promise<boolean> {
   const options = { query: { until: 'left' }, timeoutMs: LEAVE_TIMEOUT_MS, isQuiet: true };
@@ -34,17 +34,13 @@ export async function leaveCluster(
 ): Promise<string> {
   const { client, terminal } = context;
   const { name, witnesses } = (await client.api.peerStatuses.get('self')).status;
-  // The session's client would go on to the next peer, which would leave instead.
+  // The session's client would go on to the next peer, and ask whether that one has left.
   const own = createClient({
     peers: [client.peer()],
     mayMoveOn: false,
     note: client.note,
     ports: terminal.ports,
   });
-  const requestLeave = async (): Promise<void> => {
-    const request = { spec: { peer: name, leaveData: options.leavesData } };
-    await own.api.leaves.create(request, { timeoutMs: LEAVE_TIMEOUT_MS });
-  };
   const first = witnesses?.includes(name) === true ? 'it gives up its vote' : 'its pods are moved';
   await runMaintenance(context, {
     spec: {
@@ -60,7 +56,6 @@ export async function leaveCluster(
       hasCordoned === true || phase === 'leaving' || phase === 'done'
         ? [{ isResult: false, text: `${name} is leaving: ${first}, then it exits…` }]
         : [],
-    requestLeave,
     lastHasLeft: hasLeft(own),
   }).finally(own.close);
   return name;

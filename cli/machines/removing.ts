@@ -4,7 +4,7 @@ import type { PeerObject } from '../../actors/index.ts';
 import { assertAdministrator } from '../client/access-review.ts';
 import { confirm } from '../shell/confirmation.ts';
 import { asFailure, CommandFailure, refused } from '../shell/failure.ts';
-import { OWN_SKEIN, type Inspected } from './inspection.ts';
+import type { Inspected } from './inspection.ts';
 import { inspectAll, progressPrinter } from './machine-list.ts';
 import { apiSponsor } from './sponsor.ts';
 import type { Connections } from './ssh.ts';
@@ -98,11 +98,6 @@ async function removeMembers(
         deletesOldVolumes: true,
       },
       lines: drainLines,
-      requestLeave: async (name) => {
-        await named(name)!.remote.run(`${OWN_SKEIN} leave`, {
-          onLine: progressPrinter(named(name)!, terminal),
-        });
-      },
       confirmLeave: async (name) => {
         const machine = named(name);
         return machine !== undefined && hasLeft(machine).catch(() => false);

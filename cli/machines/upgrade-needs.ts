@@ -1,6 +1,9 @@
 // What an upgrade to this program's own version needs of a zone, and for which architectures.
 
 import type { Node } from 'kubernetes-types/core/v1.d.ts';
+import { FIRST_LEVEL, OLDEST_LEVEL } from '../../actors/index.ts';
+import type { Client } from '../client/client.ts';
+import { VERSION } from '../version.ts';
 import { refused } from '../shell/failure.ts';
 import { ARCHITECTURES } from './executable/linux-node.ts';
 
@@ -24,6 +27,17 @@ export function checkNoDowngrade(version: string, peers: readonly PeerFacts[]): 
     throw refused(
       `${newer.metadata.name} runs Skein ${newer.status.version}, and this program is only ${version}. Install the newer version on this computer. To roll back on purpose, name the older release with --archive.`,
     );
+}
+
+/** Throws unless the zone of this client's peer can run beside this release. `what` names the zone. */
+export async function checkFormatLevel({ api }: Pick<Client, 'api'>, what: string): Promise<void> {
+  // Peers at the first level lack this resource.
+  const level = (await api.upgrades.find('self'))?.status.level ?? FIRST_LEVEL;
+  if (level >= OLDEST_LEVEL) return;
+  throw refused(
+    `${what} is at format level ${level}, and Skein ${VERSION} needs level ${OLDEST_LEVEL}. ` +
+      'First upgrade it with the `skein` of release 0.5.0, and run `skein upgrade finish`. Nothing was changed.',
+  );
 }
 
 /** A peer without a Node may have any architecture. */

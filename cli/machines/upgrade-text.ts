@@ -11,8 +11,15 @@ export function remainingPeersText({ peers }: UpgradeObject['status']): string |
   return names.length === 0 ? undefined : `Next: install ${newest} on ${names.sort().join(', ')}.`;
 }
 
+/** Peers of 0.5.0 list no migrations. */
+export const pendingMigrationsOf = ({
+  migrations = [],
+}: Partial<UpgradeObject['status']>): readonly string[] => migrations;
+
 function nextStep(status: UpgradeObject['status']): string {
   const { level, newest, missing } = status;
+  if (level >= newest && pendingMigrationsOf(status).length > 0)
+    return 'These migrations are running. `skein upgrade finish` waits for them.';
   if (level >= newest) return remainingPeersText(status) ?? 'Nothing to do.';
   if (missing !== undefined) return `Next: ${missing}.`;
   return 'Next: skein upgrade finish. After that, peers cannot be downgraded.';
@@ -34,7 +41,7 @@ export function upgradeText(
     level >= newest
       ? `The cluster is at format level ${level}.`
       : `The cluster is at format level ${level} and can be raised to ${newest}, which adds:`;
-  const gains = brings.map((gain) => `- ${gain}\n`).join('');
+  const gains = [...brings, ...pendingMigrationsOf(status)].map((gain) => `- ${gain}\n`).join('');
   return `${table}\n${levels}\n${gains}${step}`;
 }
 

@@ -13,7 +13,7 @@ import type { Terminal } from '../shell/terminal.ts';
 import { upgradeOverSsh } from './upgrading-over-ssh.ts';
 import { digestOf, releaseFinder, type Release } from './releases.ts';
 import { apiSponsor } from './sponsor.ts';
-import { checkNoDowngrade, neededArchitectures } from './upgrade-needs.ts';
+import { checkFormatLevel, checkNoDowngrade, neededArchitectures } from './upgrade-needs.ts';
 import { VERSION } from '../version.ts';
 import { CURRENT_ROLLOUT } from '../client/api/machine-resources.ts';
 import type { OperationContext, Session } from '../client/session.ts';
@@ -21,8 +21,6 @@ import { rolloutText, upgradeText } from './upgrade-text.ts';
 import { throughOutage, waitFor } from '../client/waiting.ts';
 
 const CHUNK_BYTES = 2 << 20;
-/** From this format level on, peers upgrade themselves. */
-const MAINTENANCE_LEVEL = 4;
 const DIAGNOSIS_TIMEOUT_MS = 15_000;
 const UPLOAD_TIMEOUT_MS = 300_000;
 const ROLLOUT_INTERVAL_MS = 1_000;
@@ -163,11 +161,6 @@ async function warnOfTunnels(client: Client, terminal: Terminal): Promise<void> 
     );
 }
 
-async function upgradesItself(client: Client): Promise<boolean> {
-  const upgrade = await client.api.upgrades.find('self');
-  return upgrade !== undefined && upgrade.status.level >= MAINTENANCE_LEVEL;
-}
-
 /** This program, for each architecture that the zones have. */
 async function ownReleases(
   zones: readonly ZoneClient[],
@@ -197,26 +190,23 @@ export async function applyUpgrade(
       return { zone, client };
     },
   );
-  const byRollout: ZoneClient[] = [];
-  const overSsh: ZoneClient[] = [];
   for (const { zone, client } of zones) {
     // The upgrade of an earlier run may be restarting the peer.
-    const hasRollouts = await throughOutage(client, terminal.interrupted, async () => {
+    await throughOutage(client, terminal.interrupted, async () => {
+      await checkFormatLevel(client, zones.length > 1 ? `Zone ${zone}` : 'This zone');
       await assertAdministrator(
         client,
         `upgrade ${zones.length > 1 ? `zone ${zone}` : 'machines'}`,
       );
-      return sshPattern === undefined && (await upgradesItself(client));
     });
     await warnOfTunnels(client, terminal);
-    (hasRollouts ? byRollout : overSsh).push({ zone, client });
   }
   const releases =
     options.releases.length > 0 ? options.releases : await ownReleases(zones, terminal);
-  for (const { zone, client } of overSsh) {
+  if (sshPattern === undefined) return upgradeByRollouts(zones, terminal, { ...options, releases });
+  for (const { zone, client } of zones) {
     if (zones.length > 1) terminal.err(`Zone ${zone}\n`);
-    await upgradeOverSsh({ client, terminal }, releases, sshPattern ?? 'root@{address}');
+    await upgradeOverSsh({ client, terminal }, releases, sshPattern);
     terminal.out(upgradeText(await readUpgrade(client)));
   }
-  if (byRollout.length > 0) await upgradeByRollouts(byRollout, terminal, { ...options, releases });
 }

@@ -66,7 +66,7 @@ export const isNotFound = (error: unknown): boolean =>
 export const isForbidden = (error: unknown): boolean =>
   error instanceof CommandFailure && error.status?.code === 403;
 
-/** Peers of earlier releases lack newer resources, and roles that were written for them do not allow any. */
+/** The object does not exist, or the user's role does not cover it. */
 export const isUnavailable = (error: unknown): boolean => isNotFound(error) || isForbidden(error);
 
 const unless =

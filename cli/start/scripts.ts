@@ -31,7 +31,7 @@ export interface CodeCaches {
 }
 
 /** The exports of the script `skein`: each runs a part of the program. */
-type Parts = Readonly<Record<'commands' | 'actors', () => unknown>>;
+type Parts = Readonly<Record<'commands' | 'host', () => unknown>>;
 
 /** A short command runs most of the code in these scripts, so their caches get all functions. */
 const COMPILED_EAGERLY: ReadonlySet<string> = new Set(['client', 'js-yaml']);
@@ -102,9 +102,9 @@ function eagerly(compile: () => Script): Script {
   }
 }
 
-function loadParts({ commands, actors }: Parts): void {
+function loadParts({ commands, host }: Parts): void {
   commands();
-  actors();
+  host();
 }
 
 /** A proxy for the exports of a library, which loads the library when one of them is first used. */

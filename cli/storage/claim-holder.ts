@@ -76,7 +76,7 @@ export async function withMountedClaim<T>(
   try {
     if (user !== undefined) return await act(mountIn(user, claim));
   } catch (error) {
-    // After a restart, a peer of 0.2.0 does not know the mounts of running pods.
+    // The pod may have ended meanwhile.
     if (!isNotFound(error)) throw error;
   }
   const node = user?.spec?.nodeName ?? (await nodeOf(client, claim));

@@ -1,6 +1,6 @@
 // The plan of a zone's evacuation, as text for people.
 
-import type { EvacuationOfAnyRelease as Evacuation } from '../client/api/zone-resources.ts';
+import type { Evacuation } from '../../actors/index.ts';
 import { formatTable } from '../output/table.ts';
 
 /** Such as `aws 5, paris 7`. */

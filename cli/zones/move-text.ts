@@ -1,6 +1,6 @@
 // The state of a namespace's geo-replicated volumes, as text for people.
 
-import type { MoveOfAnyRelease as Move } from '../client/api/zone-resources.ts';
+import type { Move } from '../../actors/index.ts';
 
 const sentence = (text: string): string => `${text[0]?.toUpperCase()}${text.slice(1)}.`;
 

@@ -5,7 +5,7 @@ import type { MoveRequest } from '../../actors/index.ts';
 import type { OperationContext } from '../client/session.ts';
 import { progressText } from './move-text.ts';
 import { waitFor } from '../client/waiting.ts';
-import type { MoveOfAnyRelease as Move } from '../client/api/zone-resources.ts';
+import type { Move } from '../../actors/index.ts';
 
 /** Longer than a zone waits before it sends the volumes back, and long enough for the recovery of a database. */
 const START_TIMEOUT_MS = 300_000;

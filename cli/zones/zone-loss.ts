@@ -15,7 +15,7 @@ import { formatTable } from '../output/table.ts';
 import { handOverImages } from '../images/image-handover.ts';
 import { ownZoneOf } from '../client/zones/zone-choice.ts';
 import { waitFor } from '../client/waiting.ts';
-import type { MoveOfAnyRelease as Move } from '../client/api/zone-resources.ts';
+import type { Move } from '../../actors/index.ts';
 
 const POLL_INTERVAL_MS = 500;
 /** A large first transfer goes on after the command has ended. */

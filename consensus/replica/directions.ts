@@ -1,7 +1,6 @@
 // Tells a replica that has no contact with the zone which peer leads and, for an observer, where to fetch entries.
 
 import { membersOf } from '../raft/conf-change/draft.ts';
-import { hasLevelFeature } from '../store/format-levels.ts';
 import { sourcesOf } from './observing.ts';
 import type { Sender } from './protocol.ts';
 import { isObserver } from './relaying.ts';
@@ -10,7 +9,7 @@ import { leadingPeer } from './routes.ts';
 
 export function giveDirections(replica: Replica, to: Sender): void {
   const leader = leadingPeer(replica);
-  if (leader === undefined || !hasLevelFeature(replica.machine.view, 'observers')) return;
+  if (leader === undefined) return;
   // While the configuration has a free place, the leader is about to add the replica as a learner.
   const isFull = membersOf(replica.raft.status().conf).length >= replica.membersLimit;
   const sources = isFull && isObserver(replica, to.replica) ? sourcesOf(replica) : [];

@@ -7,7 +7,6 @@
 // the next heartbeat is due, so a leader may be just as late as in a busy zone. No safety rule depends on these times.
 
 import { untilSharedWakeup, type Clock } from '../../runtime/index.ts';
-import { hasLevelFeature } from '../store/format-levels.ts';
 import type { RemoteMessage, WireMessage } from './protocol.ts';
 import type { Idling, Replica, ReplicaMessage } from './replica.ts';
 import { leadingPeer } from './routes.ts';
@@ -112,11 +111,8 @@ function hasNoWork(replica: Replica): boolean {
 }
 
 /** Whether a quorum has answered the last heartbeat, and every member has the whole log. */
-function isZoneIdle({ raft, machine }: Replica): boolean {
+function isZoneIdle({ raft }: Replica): boolean {
   const { ticksSinceContact, commit, lastIndex, transferee } = raft.status();
   if (ticksSinceContact > 0 || commit < lastIndex || transferee !== 0) return false;
-  return (
-    hasLevelFeature(machine.view, 'idle-heartbeats') &&
-    [...raft.followers().values()].every(({ match }) => match === lastIndex)
-  );
+  return [...raft.followers().values()].every(({ match }) => match === lastIndex);
 }

@@ -21,7 +21,7 @@ export interface LagMeter {
   readonly ownMs: () => number;
   /** Records the lag in a message of another replica. */
   readonly report: (id: ReplicaId, lagMs: number, nowMs: number) => void;
-  /** The lag that a replica has reported; 0 if it reports none, as replicas of release 0.2.0 never do. */
+  /** The lag that a replica has reported; 0 if it reports none. */
   readonly reportedMs: (id: ReplicaId) => number;
 }
 

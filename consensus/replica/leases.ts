@@ -1,7 +1,6 @@
 // Leases at the leader: renewed after a quorum round, ended by an entry in the log.
 
 import { ok, SkeinError, failed, type Result } from '../../runtime/index.ts';
-import { hasLevelFeature } from '../store/format-levels.ts';
 import type { Lease } from '../store/store.ts';
 import type { CommandAnswer } from '../store/state-machine.ts';
 import { flush } from './flush.ts';
@@ -55,8 +54,7 @@ export function keepLease(replica: Replica, ctx: ReplicaContext, renewal: Renewa
   const isUrgent = deadlineAtMs - ctx.clock.monotonicMs() < URGENT_BELOW_MS;
   if (replica.raft.status().role === 'leader') renew(replica, ctx, lease, deadlineAtMs, settle);
   else replica.renewals.push(renewal);
-  const isJoint = hasLevelFeature(replica.machine.view, 'joint-renewals');
-  if (isUrgent || !isJoint || replica.renewals.length >= RENEWALS_LIMIT) sendRenewals(replica, ctx);
+  if (isUrgent || replica.renewals.length >= RENEWALS_LIMIT) sendRenewals(replica, ctx);
   // The duties of a peer renew their leases at the same moment.
   else if (replica.renewals.length === 1) ctx.after('renewals', 0, { type: 'renewals-due' });
   // Any quorum round confirms the renewals that have reached the leader before it.

@@ -7,7 +7,6 @@
 // knows it as an observer answers. So a learner that was released while it was down finds its way by itself.
 
 import { isVoter, membersOf } from '../raft/conf-change/draft.ts';
-import { hasLevelFeature } from '../store/format-levels.ts';
 import type { RemoteMessage } from './protocol.ts';
 import type { Replica, ReplicaContext, Upstream } from './replica.ts';
 import { peerOf } from './routes.ts';
@@ -47,12 +46,11 @@ export function considerFetching(replica: Replica, nowMs: number): void {
 }
 
 /** Whether the leader seems not to replicate to this replica. */
-function isLeftAlone({ raft, machine, self, ticks, upstream, hasLeft }: Replica): boolean {
+function isLeftAlone({ raft, self, ticks, upstream, hasLeft }: Replica): boolean {
   const { role, conf } = raft.status();
   const quietTicks = ticks - upstream.leaderSeenAtTick;
   if (role === 'leader' || hasLeft) return false;
   if (conf.voters.length === 0) return upstream.directed.length > 0;
-  if (!hasLevelFeature(machine.view, 'observers')) return false;
   if (isVoter(conf, self.replica)) return quietTicks >= SEEK_AFTER_TICKS;
   return !conf.learners.includes(self.replica) || quietTicks >= RELEASED_AFTER_TICKS;
 }

@@ -11,10 +11,10 @@ import { defaultRaftConfig } from '../raft/config.ts';
 import { firstState, type InitialState } from '../raft/initial-state.ts';
 import type { ReplicaId } from '../raft/types.ts';
 import { encodeCommand } from '../store/command.ts';
-import { FIRST_LEVEL, NEWEST_LEVEL, raiseLevel } from '../store/format-levels.ts';
+import { NEWEST_LEVEL, raiseLevel } from '../store/format-levels.ts';
 import type { Restoration, StateMachine } from '../store/state-machine.ts';
 import { defaultRetention, type Retention } from '../store/compaction.ts';
-import type { Store } from '../store/store.ts';
+import type { Operation, Store } from '../store/store.ts';
 import { BLANK_EPOCH, epochOf } from './epoch.ts';
 import { createFreshness } from './freshness.ts';
 import { REPLICA_ID_LIMIT, type LocalRequest, type SnapshotChunk } from './protocol.ts';
@@ -27,6 +27,7 @@ import { defaultSnapshotFloorBytes } from './snapshot-schedule.ts';
 import { snapshotChunksActor } from './snapshot-transfers.ts';
 import { MEMBERS_LIMIT } from './learner-selection.ts';
 import { createStatusCell } from './status-cell.ts';
+import { mustMigrateFirst } from './stored-level.ts';
 import { ELECTION_TIMEOUT_MS, raftTiming } from './timing.ts';
 import { createZoneStore } from './zone-store.ts';
 
@@ -58,8 +59,10 @@ export interface ZoneLogOptions {
   readonly nameOf?: (peer: string) => string;
   /** This peer founds the zone as the only voter of a new log. Ignored when there is a log already. */
   readonly isFounder: boolean;
-  /** The format level of a new zone; default the newest. */
-  readonly foundingLevel?: number;
+  /** The first writes of a new zone, beside its format level. */
+  readonly foundingWrites?: readonly Operation[];
+  /** Opens a log below the oldest format level although its zone has other replicas. */
+  readonly mayMigrate?: boolean | undefined;
   readonly health: PeerHealth;
   /** Whether a peer is cordoned or drained. Such a peer does not lead while another peer can. */
   readonly isWithdrawn?: (peer: string) => boolean;
@@ -79,6 +82,8 @@ export interface ZoneLogOptions {
 
 export interface ZoneLog {
   readonly store: Store;
+  /** Whether the peer migrates the zone's data, if that needs it, before it serves. */
+  readonly isMigrating?: boolean;
   /** Transfers leadership to another voter if this peer leads, without waiting for it. */
   readonly handLeadershipOver: () => void;
   /** Removes this replica from the zone permanently. Errors: forbidden for the last peer. */
@@ -96,7 +101,7 @@ export interface ZoneLog {
 
 /**
  * Only tests pass `deps`. Errors: those of openLog; overloaded when there is not enough memory for the state; corrupt
- * when the disk has lost data that this replica acknowledged.
+ * when the disk has lost data that this replica acknowledged; unsupported for a log that is too old.
  */
 export async function openZoneLog(
   options: ZoneLogOptions,
@@ -121,8 +126,9 @@ export async function openZoneLog(
   if (recovered.snapshot !== undefined) reader.finish(recovered.snapshot.index);
   const initial: InitialState =
     isBlank && isBootstrapping
-      ? await found(log, recovered.replicaId, machine, options.foundingLevel ?? NEWEST_LEVEL)
+      ? await found(log, recovered.replicaId, machine, options.foundingWrites ?? [])
       : recovered;
+  const isMigrating = await checkLevel(log, initial, machine, options);
 
   const incarnation = await beginIncarnation(disk, directory, random);
   const epoch = initial.snapshot === undefined ? BLANK_EPOCH : epochOf(machine.view);
@@ -176,6 +182,7 @@ export async function openZoneLog(
   });
   return {
     store,
+    isMigrating,
     handLeadershipOver: () => replica.tell({ type: 'hand-leadership-over' }),
     leave: () => new Promise((settle) => replica.tell({ type: 'leave-zone', settle })),
     snapshot: machine.snapshot,
@@ -184,21 +191,35 @@ export async function openZoneLog(
   };
 }
 
+/** Closes a log that is refused. */
+async function checkLevel(
+  log: LogStorage,
+  initial: InitialState,
+  machine: StateMachine,
+  { mayMigrate = false }: ZoneLogOptions,
+): Promise<boolean> {
+  try {
+    return mustMigrateFirst(initial, machine.view, mayMigrate);
+  } catch (error) {
+    await log.close();
+    throw error;
+  }
+}
+
 /**
- * Creates the first replica. Its state machine, which holds only the zone's format level, is the snapshot that all
+ * Creates the first replica. Its state machine, which holds only the format level and `writes`, is the snapshot that all
  * later members start from.
  */
 async function found(
   log: LogStorage,
   id: ReplicaId,
   machine: StateMachine,
-  level: number,
+  writes: readonly Operation[],
 ): Promise<InitialState> {
   const initial = firstState(id);
-  if (level > FIRST_LEVEL) {
-    const transaction = raiseLevel(machine.view, level);
-    machine.apply(initial.snapshot!.index, encodeCommand({ type: 'transaction', transaction }));
-  }
+  const { compare, success } = raiseLevel(machine.view, NEWEST_LEVEL);
+  const transaction = { compare, success: [...success, ...writes] };
+  machine.apply(initial.snapshot!.index, encodeCommand({ type: 'transaction', transaction }));
   await log.saveSnapshot(initial.snapshot!, machine.snapshot());
   await log.restart(initial.snapshot!, initial.hardState);
   return initial;

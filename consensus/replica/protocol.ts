@@ -69,7 +69,7 @@ export type RemoteMessage =
       readonly type: 'raft';
       readonly from: Sender;
       readonly messages: readonly WireMessage[];
-      /** The sender's lag, if it has any; see `lag.ts`. Release 0.2.0 ignores it. */
+      /** The sender's lag, if it has any; see `lag.ts`. */
       readonly lagMs?: number;
       /** The leader announces the heartbeat interval of an idle zone; see `idling.ts`. */
       readonly isIdle?: true;

@@ -2,7 +2,6 @@
 
 import { membersOf } from '../raft/conf-change/draft.ts';
 import type { ReplicaId } from '../raft/types.ts';
-import { hasLevelFeature } from '../store/format-levels.ts';
 import type { RemoteMessage, Sender } from './protocol.ts';
 import { replicaRecord } from './replica-records.ts';
 import type { HeldFetches, Replica, ReplicaContext } from './replica.ts';
@@ -17,9 +16,7 @@ export const createHeldFetches = (): HeldFetches => ({ waiting: new Map(), commi
 /** Whether this replica's log records the other one as part of the zone, and outside the configuration. */
 export function isObserver({ raft, machine }: Replica, id: ReplicaId): boolean {
   return (
-    hasLevelFeature(machine.view, 'observers') &&
-    replicaRecord(machine.view, id) !== undefined &&
-    !membersOf(raft.status().conf).includes(id)
+    replicaRecord(machine.view, id) !== undefined && !membersOf(raft.status().conf).includes(id)
   );
 }
 

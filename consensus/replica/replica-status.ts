@@ -2,7 +2,6 @@
 
 import { membersOf } from '../raft/conf-change/draft.ts';
 import type { ConfState, ReplicaId } from '../raft/types.ts';
-import { hasLevelFeature } from '../store/format-levels.ts';
 import type { StoreStatus } from '../store/store.ts';
 import { replicaRecord, replicaRecords } from './replica-records.ts';
 import { leadingPeer, peerOf, peersOf } from './routes.ts';
@@ -44,7 +43,7 @@ function rosterOf(replica: Replica, conf: ConfState): Roster {
   if (replica.roster?.conf === conf) return replica.roster;
   const { view } = replica.machine;
   const members = new Set(membersOf(conf));
-  const records = hasLevelFeature(view, 'observers') ? replicaRecords(view) : [];
+  const records = replicaRecords(view);
   const newest = new Map(records.map(({ peer, replica: id }) => [peer, id]));
   // While there is a place for every replica, one outside the configuration is still being added as a learner.
   const hasObservers = newest.size > replica.membersLimit;

@@ -1,6 +1,5 @@
 // Carries out what `role-selection.ts` decides: the leader tells peers to become light peers or full peers.
 
-import { hasLevelFeature } from '../store/format-levels.ts';
 import { proposeOwn } from './own-commands.ts';
 import type { RemoteMessage } from './protocol.ts';
 import { forgetReplica, replicaRecords } from './replica-records.ts';
@@ -26,9 +25,6 @@ export const createRoleWatch = (): RoleWatch => ({
   orphans: new Map(),
   isReleased: false,
 });
-
-const hasRoles = ({ roles, machine }: Replica): boolean =>
-  roles !== undefined && hasLevelFeature(machine.view, 'light-peers');
 
 const isAlwaysLight = ({ roles, machine }: Replica, peer: string): boolean =>
   roles?.isAlwaysLight?.(machine.view, peer) === true;
@@ -66,7 +62,7 @@ function zoneRoles(replica: Replica, peers: readonly PeerTraits[]): ZoneRoles {
 /** Called by the leader with each tick. */
 export function considerRoles(replica: Replica, nowMs: number): void {
   const { roleWatch } = replica;
-  if (nowMs < roleWatch.dueMs || !hasRoles(replica)) return;
+  if (nowMs < roleWatch.dueMs || replica.roles === undefined) return;
   roleWatch.dueMs = nowMs + CHECK_INTERVAL_MS;
   for (const [peer, sinceMs] of roleWatch.expected) {
     if (nowMs - sinceMs > EXPECTED_TIMEOUT_MS) roleWatch.expected.delete(peer);
@@ -105,7 +101,7 @@ export function admitReplica(
     tellRole(replica, from.peer, true);
     return false;
   }
-  if (isWitness === true || !hasRoles(replica)) return true;
+  if (isWitness === true || replica.roles === undefined) return true;
   const { expected } = replica.roleWatch;
   if (admitsReplica(zoneRoles(replica, replica.roles!.peers()), from.peer, maxStateBytes)) {
     expected.set(from.peer, nowMs);

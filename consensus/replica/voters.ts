@@ -1,7 +1,6 @@
 // Membership management at the leader: records replicas that join, removes those that leave, and proposes the next
 // configuration change.
 
-import { hasLevelFeature } from '../store/format-levels.ts';
 import type { Transaction } from '../store/store.ts';
 import type { ConfStep } from '../raft/conf-change/change.ts';
 import type { RaftStatus } from '../raft/status.ts';
@@ -103,8 +102,7 @@ export function considerVoters(replica: Replica, ctx: ReplicaContext): void {
   recordIncarnations(replica);
   const candidates = candidatesFrom(replica, status, nowMs);
   if (yieldLeadership(replica, ctx, status)) return;
-  const hasObservers = hasLevelFeature(replica.machine.view, 'observers');
-  const limits = { ...voterLimits, ...(hasObservers && { maxMembers: replica.membersLimit }) };
+  const limits = { ...voterLimits, maxMembers: replica.membersLimit };
   const change = selectVoters(conf, replica.self.replica, candidates, limits);
   if (change === undefined) return;
   const outcome = replica.raft.proposeConfChange({ transition: 'auto', steps: stepsOf(change) });

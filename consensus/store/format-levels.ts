@@ -10,6 +10,7 @@
 // To store something in a new way, add it to the newest level here, if that was not released yet. Keep reading and
 // writing the old way, and write the new one where `hasLevelFeature(view, 'its-name')`.
 
+import { SkeinError } from '../../runtime/index.ts';
 import { unchangedKey } from './compares.ts';
 import type { StoreView, Transaction } from './store.ts';
 
@@ -117,6 +118,14 @@ export const LEVELS = [
       'floating-addresses': 'Published ports may answer at all addresses of a machine.',
     },
   },
+  {
+    level: 6,
+    commit: '00000000',
+    brings: {
+      migrations:
+        'Stored data is converted by migrations, and the zone records which have completed.',
+    },
+  },
 ] as const;
 
 type FeaturesOf<L> = L extends { readonly brings: infer B } ? keyof B : never;
@@ -127,6 +136,20 @@ export type LevelFeature = FeaturesOf<(typeof LEVELS)[number]>;
 export const NEWEST_LEVEL: number = LEVELS.at(-1)!.level;
 /** The level of a zone whose log names none, and of a peer that advertises none. */
 export const FIRST_LEVEL = 1;
+
+/** The lowest level at which this program runs beside other peers. Data of a lower level is migrated before it is served. */
+export const OLDEST_LEVEL = 5;
+
+/** The refusal of a zone below the oldest level. */
+export const oldLevelError = (): SkeinError =>
+  new SkeinError(
+    'unsupported',
+    `this zone is below format level ${OLDEST_LEVEL}, as far as this peer knows. ` +
+      'If the zone is running, first upgrade it with Skein 0.5.0, and run `skein upgrade finish`. ' +
+      'If all its peers are stopped, or this peer was off during that finish, ' +
+      'add --migrate to `skein install` or `skein up`',
+    { reason: 'old-level' },
+  );
 
 export const levelKey = '/skein/zone/level';
 
@@ -149,7 +172,7 @@ export const levelWith = (novelty: LevelFeature): number => levels.get(novelty)!
 export const hasLevelFeature = (view: Records, novelty: LevelFeature): boolean =>
   levelOf(view) >= levelWith(novelty);
 
-/** Raises the zone's level, unless it was changed meanwhile. The first release can apply this, too. */
+/** Raises the zone's level, unless it was changed meanwhile. */
 export const raiseLevel = (view: Records, level: number): Transaction => ({
   compare: [unchangedKey(view, levelKey)],
   success: [{ type: 'put', key: levelKey, value: String(level) }],

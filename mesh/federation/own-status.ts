@@ -15,12 +15,11 @@ export interface OwnState {
   readonly hasQuorum: boolean;
   readonly voters: readonly string[];
   readonly upgraded?: string;
-  readonly publishesEndpoints?: boolean;
 }
 
 export function ownZoneReport(members: readonly Member[], state: OwnState): ZoneStatusReport {
-  const { voters, publishesEndpoints, ...told } = state;
-  const endpoints = publishesEndpoints === true ? publicEndpoints(members) : [];
+  const { voters, ...told } = state;
+  const endpoints = publicEndpoints(members);
   const living = members.filter(({ status }) => status === 'alive');
   const rooms = living.filter(({ facts }) => facts.isCordoned !== true && facts.isWitness !== true);
   const prices = rooms.flatMap(({ facts }) => (facts.price === undefined ? [] : [facts.price]));

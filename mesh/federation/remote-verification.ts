@@ -1,6 +1,6 @@
 // Authenticates a peer of another zone: its certificate must be signed by the key that the charter names. Pure.
 
-import { failed, FROZEN_WORDING, ok, SkeinError, type Result } from '../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result } from '../../runtime/index.ts';
 import { checkCertificate, readUnproven, type Verify } from '../identity/membership-certificate.ts';
 import type { PeerId } from '../transport.ts';
 import type { KnownZone } from './remote-transport.ts';
@@ -28,7 +28,7 @@ export function verifyRemotePeer(
   const { cluster } = shown.value.claims;
   const zone = zones.find((one) => one.cluster === cluster);
   if (zone === undefined) {
-    const sentence = `peer ${peer} belongs to ${cluster}, ${FROZEN_WORDING['not-a-member']}`;
+    const sentence = `peer ${peer} belongs to ${cluster}, which is not a zone of this federation`;
     return failed(new SkeinError('unauthorized', sentence, { reason: 'not-a-member' }));
   }
   const { notBefore, notAfter } = shown.value.claims;

@@ -7,7 +7,6 @@ import { alertResources } from '../../actors/resources/health/alert-resources.ts
 import { firingKey, idOf, type Alert } from '../../actors/zone/health/alert.ts';
 import type { AlertNotification } from '../../actors/zone/health/notification.ts';
 import type { Receiver } from '../../actors/zone/health/receivers/receiver.ts';
-import { levelKey } from '../../consensus/index.ts';
 import { createSystemClock, failed, ok, SkeinError } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
@@ -38,7 +37,6 @@ describe('alerts from the command line', () => {
     void store.apply({ compare: [], success: [{ type: 'put', key, value }] });
 
   before(async () => {
-    put(levelKey, '2');
     const parts = {
       store,
       mesh: { self: 'one', member: () => undefined },

@@ -6,7 +6,6 @@ import type { AddressInfo } from 'node:net';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { JsonObject } from '../../actors/api/request/json-object.ts';
-import { NEWEST_LEVEL, raiseLevel } from '../../consensus/index.ts';
 import { GEESE } from '../actors/kinds/custom/sample-definitions.ts';
 import { applyManifest } from '../../cli/objects/apply/apply-manifest.ts';
 import { takenOver } from '../../cli/objects/apply/takeover.ts';
@@ -79,7 +78,6 @@ describe('skein apply', () => {
   });
 
   it('applies a kind and its objects from one file', async () => {
-    api.fixture.store.apply(raiseLevel(api.fixture.store.view, NEWEST_LEVEL));
     const goose = {
       apiVersion: 'birds.example.com/v1',
       kind: 'Goose',

@@ -26,7 +26,6 @@ import { createDiskLoadedBlobs } from '../../actors/node/images/disk-loaded-blob
 import type { LoadedBlobs } from '../../actors/node/images/loaded-blobs.ts';
 import type { SharedImages } from '../../actors/node/images/open-images.ts';
 import { loadedImagesResource } from '../../actors/resources/images/loaded-image-resource.ts';
-import { levelKey } from '../../consensus/index.ts';
 import { createMemoryMeshes } from '../actors/node/images/memory-meshes.ts';
 import { valueOf } from '../actors/node/containers/driver-compliance.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
@@ -76,7 +75,6 @@ describe('images from a file', () => {
   const store = createMemoryStore();
 
   before(async () => {
-    store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: '2' }] });
     loadedBlobs = createDiskLoadedBlobs(join(directory, 'kept'));
     const mesh = createMemoryMeshes(['peer-1']).get('peer-1')!;
     const clock = createSystemClock();

@@ -7,7 +7,6 @@ import type { SharedImages } from '../../actors/node/images/open-images.ts';
 import type { ImageStore } from '../../actors/objects/images/image-store.ts';
 import { imageSettingsResource } from '../../actors/resources/images/settings-resource.ts';
 import { imageResource } from '../../actors/resources/images/image-resource.ts';
-import { levelKey } from '../../consensus/index.ts';
 import { singleChunk } from '../../actors/objects/images/engine-content.ts';
 import { failed, ok, SkeinError } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
@@ -86,17 +85,15 @@ describe('the images of a cluster', () => {
       store: own,
       extras: [imageSettingsResource({ store: own })],
     });
-    const set = (level: string, secret: string) => {
-      own.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: level }] });
+    const set = (secret: string) => {
       return other.skein(['images', 'set', '--mirror-secret', secret]);
     };
     try {
-      assert.match((await set('2', 'kube-system/harbor')).err, /skein upgrade finish/);
       assert.match(
-        (await set('3', 'kube-system/harbor')).out,
+        (await set('kube-system/harbor')).out,
         /For mirrors +Secret kube-system\/harbor/,
       );
-      assert.doesNotMatch((await set('3', 'none')).out, /For mirrors/);
+      assert.doesNotMatch((await set('none')).out, /For mirrors/);
     } finally {
       await other.close();
     }
@@ -109,8 +106,6 @@ describe('the images of a cluster', () => {
       '--mirror',
       'docker.io=https://a.example,https://b.example/hub',
     ];
-    assert.match((await api.skein(words)).err, /finish the upgrade first/);
-    records.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: '2' }] });
     const set = await api.skein(words);
     assert.match(
       set.out,

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { networks } from '../../actors/resources/routing/network-resource.ts';
-import { levelKey } from '../../consensus/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { viewOf } from '../actors/objects/view-of.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
@@ -35,7 +34,6 @@ describe('the networks of a cluster', () => {
   });
 
   it('change where nobody depends on them', async () => {
-    put(levelKey, '2');
     const words = ['--pool', '192.0.2.50-192.0.2.60', '--trusted-lan', 'yes', '--pod-port', '8472'];
     const { out, err } = await api.skein(['network', 'set', ...words]);
     assert.match(out, /UDP port 8472, unencrypted/, err);
@@ -46,7 +44,6 @@ describe('the networks of a cluster', () => {
   });
 
   it('grow by themselves until an administrator chooses the pod ranges', async () => {
-    put(levelKey, '3');
     const grows = async (...words: readonly string[]): Promise<boolean> =>
       (await api.skein(['network', ...words])).out.includes('then another is added');
     assert.ok(await grows());
@@ -54,11 +51,9 @@ describe('the networks of a cluster', () => {
     assert.ok(await grows('set', '--grow-pod-ranges', 'yes'));
   });
 
-  it('publish ports at floating addresses only on request, after the upgrade is finished', async () => {
+  it('publish ports at floating addresses only on request', async () => {
     assert.match((await api.skein(['network'])).out, /^Published ports +only at the internal/m);
     const set = ['network', 'set', '--publish-on', 'all'];
-    assert.match((await api.skein(set)).err, /skein upgrade finish/);
-    put(levelKey, '5');
     assert.match((await api.skein(set)).out, /^Published ports +at all addresses/m);
   });
 

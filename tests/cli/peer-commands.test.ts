@@ -57,6 +57,7 @@ const status = {
     staleMs: 0,
     voters: ['peer-2', 'peer-1'],
     learners: [],
+    witnesses: [],
     nodeAddress: '127.1.1.1',
     fronts: [
       {

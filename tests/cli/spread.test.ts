@@ -10,7 +10,6 @@ import {
 } from '../../actors/zone/federation/mirroring/mirror-conflict.ts';
 import { createObjects } from '../../actors/objects/store/object-store.ts';
 import { ownZoneKey } from '../../actors/objects/federation/charter.ts';
-import { levelKey } from '../../consensus/index.ts';
 import { ok } from '../../runtime/index.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
@@ -42,7 +41,6 @@ describe('spreading from the command line', () => {
     void store.apply({ compare: [], success: [{ type: 'put', key, value }] });
 
   before(async () => {
-    put(levelKey, '2');
     put(ownZoneKey, 'paris');
     api = await startApiServer({ extras: [zones, acceptances({ store })], store });
     const objects = createObjects(store);

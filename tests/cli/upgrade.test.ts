@@ -11,6 +11,7 @@ const status: UpgradeObject['status'] = {
     { name: 'bob', version: '0.2.0', level: 2, isAlive: true },
     { name: 'ada', version: '0.1.0', level: 1, isAlive: false },
   ],
+  migrations: [],
   brings: ['More is possible.'],
   missing: 'install the new version on ada',
 };
@@ -27,7 +28,7 @@ describe('skein upgrade', () => {
     const { missing: _, ...ready } = status;
     assert.match(upgradeText({ status: ready }), /Next: skein upgrade finish\./);
     const peers = ready.peers.map((peer) => ({ ...peer, version: '0.2.0', level: 2 }));
-    const done = { ...ready, peers, level: 2, brings: [] };
+    const done = { ...ready, peers, level: 2, migrations: [], brings: [] };
     assert.match(upgradeText({ status: done }), /at level 2\.\nNothing to do\.\n$/);
   });
 
@@ -35,7 +36,9 @@ describe('skein upgrade', () => {
     const peers = Object.entries({ cy: '0.9.0', bob: '0.10.0', ada: '0.9.0' }).map(
       ([name, version]) => ({ name, version, level: 2, isAlive: true }),
     );
-    const text = upgradeText({ status: { level: 2, newest: 2, peers, brings: [] } });
+    const text = upgradeText({
+      status: { level: 2, newest: 2, peers, migrations: [], brings: [] },
+    });
     assert.match(text, /Next: install 0\.10\.0 on ada, cy\.\n$/);
   });
 });

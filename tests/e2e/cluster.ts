@@ -14,7 +14,7 @@ import { PROGRAM } from '../program.ts';
 import { HANG_MS } from '../timeouts.ts';
 import { somePorts } from '../some-ports.ts';
 import { watchLog } from '../uncaught-errors.ts';
-import type { PeerStatusOfAnyRelease as PeerStatus } from '../../cli/client/api/health-resources.ts';
+import type { PeerStatus } from '../../actors/index.ts';
 import { recordProgram } from '../command-coverage/command-log.ts';
 
 export const EXAMPLE = resolve('examples/hello.yaml');

@@ -1,7 +1,7 @@
 // The npm package, built from a fresh clone and from a git URL, works on a machine that has nothing else.
 
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { somePorts } from '../some-ports.ts';
 import { run, temporaryDirectory } from './cluster.ts';
@@ -84,21 +84,6 @@ describe('the package', function () {
     await flight.says(/the service answers from 3 different pods/);
     await flight.says(/\n {2}skein get pods -o wide/);
     await stopped(flight);
-  });
-
-  it('lets programs import what they could of the first release', async () => {
-    const code = `
-      import { hostPeer } from 'skein/dist/actors/index.js';
-      import { maxOperations } from 'skein/dist/consensus/index.js';
-      import { generateIdentity } from 'skein/dist/mesh/index.js';
-      import { ok, packagePath } from 'skein/dist/runtime/index.js';
-      console.log(typeof hostPeer, maxOperations, typeof generateIdentity, ok(1).value);
-      console.log(packagePath('examples/hello.yaml'));`;
-    const library = join(home, 'packed-machine', 'lib');
-    const said = await done('node', ['--input-type=module', '--eval', code], library);
-    const [values, path = ''] = said.trim().split('\n');
-    assert.equal(values, 'function 128 function 1');
-    assert.ok(existsSync(path), path);
   });
 
   it('is made of a git URL, and gives a `skein` that founds a cluster and joins it', async () => {

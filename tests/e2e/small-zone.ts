@@ -1,7 +1,7 @@
 // A test zone of real peers on loopback, which start and stop individually, each with its own flags.
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { removeVarLogs } from '../../actors/node/containers/cri/var-log.ts';
@@ -16,7 +16,7 @@ import { createNamespace, run, temporaryDirectory, untilLed, type Ran } from './
 import { PROGRAM } from '../program.ts';
 import { unmountBelow } from '../../actors/node/containers/volumes/disk/mount-table.ts';
 import { eventually } from '../until.ts';
-import type { PeerStatusOfAnyRelease as PeerStatus } from '../../cli/client/api/health-resources.ts';
+import type { PeerStatus } from '../../actors/index.ts';
 
 /** The polling interval. */
 const PACE_MS = 25;
@@ -97,11 +97,16 @@ export interface SmallZone {
 /** How many characters of its log are shown when a peer does not become ready. */
 const LAST_LETTERS = 2_000;
 
-/** Starts no peer. The first peer that is started bootstraps the zone. */
+/**
+ * Starts no peer. The first peer that is started bootstraps the zone. A given `directory` may have the data of members
+ * already, and is left to the caller.
+ */
 export function createSmallZone(
   placeOf: (name: string) => Promise<PeerPlace> = onLoopback,
+  directory?: string,
 ): SmallZone {
-  const { path, remove } = temporaryDirectory();
+  const { path, remove } =
+    directory === undefined ? temporaryDirectory() : { path: directory, remove: () => undefined };
   const peers = new Map<string, ZonePeer>();
   const known = new Map<string, Ready>();
   /** A peer comes back where it was. */
@@ -148,7 +153,8 @@ export function createSmallZone(
     given?: string,
   ): Promise<void> => {
     const [member] = living();
-    const isJoining = member !== undefined && (given !== undefined || !known.has(name));
+    const isMember = known.has(name) || existsSync(join(path, name, 'membership.json'));
+    const isJoining = member !== undefined && (given !== undefined || !isMember);
     if (isJoining && given === undefined) {
       token ??= await makeToken(member);
     }

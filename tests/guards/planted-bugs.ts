@@ -226,7 +226,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/zone/federation/mirroring/comparison', 'unexpected > LACKING_LIMIT', 'false', 'actors/zone/federation/mirroring/subscriber'],
   ],
   "a former home zone's deletion is replayed": [
-    ['actors/zone/federation/mirroring/unreplicated-writes', '!recordsDeletions(records) || isRecorded(kv)', 'true', 'actors/zone/federation/mirroring/unreplicated-writes'],
+    ['actors/zone/federation/mirroring/unreplicated-writes', ' && isRecorded(kv)', '', 'actors/zone/federation/mirroring/unreplicated-writes'],
   ],
   'a spread ends': [
     ['actors/zone/federation/mirroring/spreading', 'originalsReport.read(records, zone, namespace) !== undefined ||', '', 'actors/zone/federation/mirroring/spreading'],

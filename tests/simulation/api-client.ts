@@ -20,6 +20,8 @@ export interface ApiCall {
   /** With its query. */
   readonly path: string;
   readonly body?: unknown;
+  /** Default: the administrator. */
+  readonly user?: typeof admin;
 }
 
 /** The identity in the clients' certificate. */
@@ -53,7 +55,7 @@ export function call(cluster: Cluster, member: UpMember, asked: ApiCall): Promis
           },
           body:
             asked.body === undefined ? Buffer.alloc(0) : Buffer.from(JSON.stringify(asked.body)),
-          certificateUser: admin,
+          certificateUser: asked.user ?? admin,
         })
         .then(answered);
     });

@@ -3,7 +3,6 @@
 import { ok } from 'node:assert/strict';
 import { charterKey, ownZoneKey, type Charter } from '../../actors/objects/federation/charter.ts';
 import { formatBehalf } from '../../actors/objects/store/write-origin.ts';
-import { levelKey, NEWEST_LEVEL } from '../../consensus/index.ts';
 import { createSimulation } from '../../runtime/index.ts';
 import { createCluster, type Cluster, type ClusterOptions, type World } from './cluster.ts';
 import { createSimulatedNetwork } from './simulated-network.ts';
@@ -72,7 +71,7 @@ export function createZones(
 export async function raiseZones(
   seed: number,
   sizes: Readonly<Record<string, number>>,
-  { level = NEWEST_LEVEL, ...options }: ZoneOptions & { readonly level?: number } = {},
+  options: ZoneOptions = {},
 ): Promise<TiedZones> {
   const created = createZones(seed, sizes, options);
   const { zones, until } = created;
@@ -93,11 +92,7 @@ export async function raiseZones(
     // The leader may write anything. This write stands in for the join procedure.
     const leader = () =>
       cluster.up().find(({ life }) => life.peer.store.status().role === 'leader')?.life.peer;
-    const success = [
-      put(levelKey, String(level)),
-      put(charterKey, JSON.stringify(charter)),
-      put(ownZoneKey, name),
-    ];
+    const success = [put(charterKey, JSON.stringify(charter)), put(ownZoneKey, name)];
     const transaction = { compare: [], success };
     void leader()!
       .store.transact(transaction, { onBehalfOf: formatBehalf({ type: 'leader' }) })

@@ -6,9 +6,9 @@ export interface Continuation {
   readonly revision: number;
   /** The store key of the last object on the page before. */
   readonly after: string;
-  /** When the list began, as Unix time. Undefined in tokens of older peers. */
+  /** When the list began, as Unix time. */
   readonly begunAtMs?: number;
-  /** The number of objects that follow. Undefined with a selector, and in tokens of older peers. */
+  /** The number of objects that follow. Undefined with a selector. */
   readonly left?: number | undefined;
 }
 

@@ -1,7 +1,7 @@
 // Authenticates invited users, refuses revoked credentials, and cuts the open connections of those revoked later.
 
 import { z } from 'zod';
-import { hasLevelFeature, watchPrefix, type Store } from '../../../consensus/index.ts';
+import { watchPrefix, type Store } from '../../../consensus/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import {
@@ -121,7 +121,7 @@ export function createCredentialChecks(ports: CredentialDependencies): Credentia
   /** Requests do not wait for these writes, so that they work without a quorum. */
   const inBackground = (id: string, write: () => Promise<unknown>): void => {
     const nowMs = clock.monotonicMs();
-    if (nowMs < (retryAtMs.get(id) ?? -Infinity) || !hasLevelFeature(store.view, 'users')) return;
+    if (nowMs < (retryAtMs.get(id) ?? -Infinity)) return;
     for (const [other, atMs] of retryAtMs) if (atMs <= nowMs) retryAtMs.delete(other);
     retryAtMs.set(id, nowMs + WRITE_RETRY_MS);
     void write();

@@ -2,7 +2,7 @@
 //
 // Redeeming needs no write, so it works without a quorum. A code is for one peer, whose memory makes it single-use.
 
-import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { ok, type Clock } from '../../../runtime/index.ts';
 import { signedOut } from '../../objects/users/credentials.ts';
@@ -87,7 +87,7 @@ export function createHandOver({ store, clock, mesh }: HandOverDependencies): Ha
       const content = openHandOverCode(code, login.hash, mesh.self);
       if (content === undefined || !useUp(code.id, content.issuedAtMs))
         throw unauthorized(UNUSABLE);
-      if (hasLevelFeature(store.view, 'login-peers') && login.peers?.includes(mesh.self) !== true) {
+      if (login.peers?.includes(mesh.self) !== true) {
         void changeRecord(store, userRecords.at(code.name), (user) =>
           ok(user && withLoginPeer(user, code.id, mesh.self)),
         );

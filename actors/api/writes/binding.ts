@@ -2,7 +2,7 @@
 
 import { isObject } from '../../../runtime/index.ts';
 import { allocationKey, bindTransaction } from '../../objects/scheduling/allocation.ts';
-import { withLateWriterMark } from '../../objects/pod-admission/volume-writer.ts';
+import { withWriterMark } from '../../objects/pod-admission/volume-writer.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { answer, namesOf, type Exchange } from '../exchange.ts';
@@ -55,7 +55,7 @@ export async function bind(exchange: Exchange): Promise<ApiResponse> {
     const node = lookUp(exchange, 'Node', '', target, newest);
     if (node === undefined) throw notFound(NODES, target);
     const transaction = bindTransaction({
-      pods: [withLateWriterMark(gateway.objects.view, gateway.store.view, pod as Stored<'Pod'>)],
+      pods: [withWriterMark(pod as Stored<'Pod'>, gateway.objects)],
       node: node as Stored<'Node'>,
       record: gateway.store.view.get(allocationKey(target)),
       now: timestamp(gateway.clock.wallMs()),

@@ -149,8 +149,6 @@ function growthCharges(
   if (route.subresource !== 'resize') return [];
   const limited = withLimits(object as Pod, { view: objects.view, random });
   if (typeof limited === 'string') throw forbidden(namesOf(exchange), route.name, limited);
-  // A Raft leader that runs Skein's first release would refuse a resize that also updates quotas.
-  if (gateway.mayLeaderBeOlder?.() === true) return [];
   const charges = chargeQuotas(objects.view, route.namespace, [{ kind, object, before }]);
   if (charges instanceof SkeinError)
     throw forbidden(namesOf(exchange), route.name, charges.message);

@@ -1,7 +1,7 @@
 // POST of a new object.
 
 import type { Pod, Service } from 'kubernetes-types/core/v1.d.ts';
-import { atRevision, hasLevelFeature } from '../../../consensus/index.ts';
+import { atRevision } from '../../../consensus/index.ts';
 import { isObject, SkeinError } from '../../../runtime/index.ts';
 import { storeKey } from '../../objects/store/object-keys.ts';
 import { isCustom, type KubernetesObject } from '../../kinds/kinds.ts';
@@ -92,29 +92,14 @@ export type Make = (exchange: Exchange) => KubernetesObject;
 function admitted(exchange: Exchange, object: KubernetesObject): KubernetesObject {
   const { gateway, definition } = exchange;
   admitDevices(exchange, object);
-  checkIsKnown(exchange, object);
+  if (definition.isEnding === true)
+    throw methodNotAllowed('create not allowed while custom resource definition is terminating');
   if (definition.id !== 'Pod') return object;
   const { random, objects } = gateway;
   const pod = admitPod(object as Pod, { view: objects.view, random });
   if (!('forbidden' in pod)) return pod;
   if (pod.invalid.length === 0) throw refusedAdmission(exchange, object, pod.forbidden);
   throw invalid(namesOf(exchange), object.metadata?.name ?? '', pod.invalid.map(toCause));
-}
-
-/**
- * Throws 403 while some peer may not support this kind, and 405 while its CustomResourceDefinition is being deleted.
- */
-function checkIsKnown(exchange: Exchange, object: KubernetesObject): void {
-  const { gateway, definition } = exchange;
-  const { since, isEnding } = definition;
-  if (isEnding === true) {
-    throw methodNotAllowed('create not allowed while custom resource definition is terminating');
-  }
-  if (since === undefined || hasLevelFeature(gateway.store.view, since)) return;
-  const why =
-    `not all peers of this zone support ${definition.names.plural} yet: ` +
-    'upgrade them, then run `skein upgrade finish`';
-  throw refusedAdmission(exchange, object, why);
 }
 
 /** The quota updates for a new object. Throws 403 when a quota is exceeded. */

@@ -24,9 +24,6 @@ export function admitDevices(exchange: Exchange, object: KubernetesObject): void
   const refuse = (why: string): never => {
     throw forbidden(namesOf(exchange), object.metadata?.name ?? '', why);
   };
-  if (gateway.mayLeaderBeOlder?.() === true) {
-    refuse('peers of the first release do not support this kind: run `skein upgrade finish` first');
-  }
   const spec =
     kind === 'ResourceClaim'
       ? (object as ResourceClaim).spec

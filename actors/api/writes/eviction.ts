@@ -154,8 +154,7 @@ export async function evict(exchange: Exchange): Promise<ApiResponse> {
     },
     explain: (object) => {
       const pod = object as Pod;
-      // A Raft leader of an older release refuses an eviction that changes the pod's status.
-      if (isPodTerminal(pod) || gateway.mayLeaderBeOlder?.() === true) return pod;
+      if (isPodTerminal(pod)) return pod;
       const reason = 'EvictionByEvictionAPI';
       const message = 'Eviction API: evicting';
       return disrupted(pod, reason, message, gateway.clock.wallMs());

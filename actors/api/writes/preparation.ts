@@ -204,7 +204,7 @@ function warn(exchange: Exchange, object: KubernetesObject, old?: KubernetesObje
   const isSame = generation !== undefined && generation === old?.metadata?.generation;
   if (old === undefined || (!isSame && isPerson(exchange.user)))
     addWarnings(exchange, stayingWarnings(gateway.objects.view, gateway.store.view, kind, object));
-  if (!isSame) addWarnings(exchange, ruleWarnings(gateway.store.view, kind, object));
+  if (!isSame) addWarnings(exchange, ruleWarnings(kind, object));
   if (isCustom(kind)) {
     addWarnings(exchange, finalizerWarnings(object.metadata ?? {}, old?.metadata));
     return;
@@ -264,15 +264,9 @@ export function prepareChanged(
     storedValidation(exchange),
     gateway.clock.wallMs(),
   );
-  const changed = unwrapPrepared(exchange, route.name, prepared);
+  const next = unwrapPrepared(exchange, route.name, prepared);
   if (definition.id === 'PersistentVolumeClaim' && part === 'object')
     addWarnings(exchange, movedClassWarnings(plain, old as PersistentVolumeClaim));
-  if (part === 'resize') checkResizable(exchange, old as Pod);
-  const isOfStatus = part === 'status' || part === 'approval';
-  const next =
-    isOfStatus && gateway.mayLeaderBeOlder?.() === true
-      ? { ...changed, metadata: old.metadata! }
-      : changed;
   if (exchange.isDraft !== true) checkChanged(exchange, next, old, part);
   return managedFields === undefined
     ? next
@@ -293,14 +287,6 @@ function checkChanged(
     addWarnings(exchange, statusWarningsOf(id, next as ObjectTypes[KindName]));
   }
   checkSigner(exchange, next, old, part);
-}
-
-/** Nodes and leaders of the first release do not support resizing running pods. Throws 422. */
-function checkResizable(exchange: Exchange, { spec }: Pod): void {
-  if ((spec?.nodeName ?? '') === '' || exchange.gateway.mayLeaderBeOlder?.() !== true) return;
-  const message = 'Forbidden: Pod running on node without support for resize';
-  const cause = { reason: 'FieldValueForbidden', message, field: 'spec' };
-  throw invalid(namesOf(exchange), exchange.route.name, [cause]);
 }
 
 /** Throws 403 when the user may not act for the signer that the object names. */

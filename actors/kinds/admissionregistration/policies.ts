@@ -41,7 +41,6 @@ export const validatingAdmissionPolicyKind: KindDefinition<'ValidatingAdmissionP
     ageColumn(),
   ],
   selectableFields: {},
-  since: 'definitions',
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults: setPolicyDefaults,
@@ -70,7 +69,6 @@ export const mutatingAdmissionPolicyKind: KindDefinition<'MutatingAdmissionPolic
     ageColumn(),
   ],
   selectableFields: {},
-  since: 'definitions',
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults: setPolicyDefaults,

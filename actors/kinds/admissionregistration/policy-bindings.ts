@@ -86,7 +86,6 @@ const bindingKind = (kind: Kind): KindDefinition<Kind> => ({
     ageColumn(),
   ],
   selectableFields: {},
-  since: 'definitions',
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults: ({ spec }) => setResourceDefaults(spec?.matchResources),

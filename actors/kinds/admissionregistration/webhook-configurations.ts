@@ -61,7 +61,6 @@ const configurationKind = (kind: Kind): KindDefinition<Kind> => ({
     ageColumn(),
   ],
   selectableFields: {},
-  since: 'definitions',
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults: ({ webhooks = [] }) => {

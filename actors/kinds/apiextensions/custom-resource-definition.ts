@@ -32,7 +32,6 @@ export const customResourceDefinitionKind: KindDefinition<'CustomResourceDefinit
     ),
   ],
   selectableFields: {},
-  since: 'definitions',
   strategy: {
     nameProblems: subdomainProblems,
     bareFinalizers: true,

@@ -34,7 +34,6 @@ export const apiServiceKind: KindDefinition<'APIService'> = {
     ageColumn(),
   ],
   selectableFields: {},
-  since: 'definitions',
   strategy: {
     nameProblems: pathSegmentProblems,
     setDefaults: ({ spec }) => {

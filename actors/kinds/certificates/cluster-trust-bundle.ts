@@ -37,7 +37,6 @@ export const clusterTrustBundleKind: KindDefinition<'ClusterTrustBundle'> = {
     ),
   ],
   selectableFields: { 'spec.signerName': signerOf },
-  since: 'definitions',
   strategy: {
     nameProblems: pathSegmentProblems,
     setDefaults: () => undefined,

@@ -53,7 +53,6 @@ export const podCertificateRequestKind: KindDefinition<'PodCertificateRequest'> 
     'spec.podName': said('podName'),
     'spec.nodeName': said('nodeName'),
   },
-  since: 'definitions',
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults: ({ spec }) => {

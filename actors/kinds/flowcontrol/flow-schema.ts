@@ -49,7 +49,6 @@ export const flowSchemaKind: KindDefinition<'FlowSchema'> = {
     ),
   ],
   selectableFields: {},
-  since: 'definitions',
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults: ({ spec }) => {

@@ -50,7 +50,6 @@ export const priorityLevelKind: KindDefinition<'PriorityLevelConfiguration'> = {
     ageColumn(),
   ],
   selectableFields: {},
-  since: 'definitions',
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults,

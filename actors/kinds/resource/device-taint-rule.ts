@@ -41,7 +41,6 @@ export const deviceTaintRuleKind: KindDefinition<'DeviceTaintRule'> = {
     ageColumn(),
   ],
   selectableFields: {},
-  since: 'definitions',
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults: ({ spec, metadata }) => {

@@ -56,7 +56,6 @@ export const alertReceiverKind: KindDefinition<'AlertReceiver'> = {
     ),
   ],
   selectableFields: {},
-  since: 'alerts',
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults: (receiver) => {

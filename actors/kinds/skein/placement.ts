@@ -69,7 +69,6 @@ export const placementKind: KindDefinition<'Placement'> = {
     ),
   ],
   selectableFields: {},
-  since: 'zones',
   strategy: {
     nameProblems: (name) =>
       name === PLACEMENT_NAME

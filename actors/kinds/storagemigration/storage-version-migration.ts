@@ -42,7 +42,6 @@ export const storageVersionMigrationKind: KindDefinition<'StorageVersionMigratio
     ageColumn(),
   ],
   selectableFields: {},
-  since: 'definitions',
   strategy: {
     nameProblems: subdomainProblems,
     setDefaults: () => undefined,

@@ -19,6 +19,7 @@ import { kernelCheck, nextKernelCheck } from './checks/kernel-check.ts';
 import { linkCheck } from './checks/link-check.ts';
 import { imageSharingCheck } from './checks/image-sharing-check.ts';
 import { logCheck } from './checks/log-check.ts';
+import { migrationCheck } from './checks/migration-check.ts';
 import { federationCheck, zoneLossCheck, rollbackCheck } from './checks/zone-loss-check.ts';
 import { metricsCheck } from './checks/metrics-check.ts';
 import { openFilesCheck } from './checks/open-files-check.ts';
@@ -86,6 +87,7 @@ const checks: readonly Check[] = [
   ingressCheck,
   zoneLossCheck,
   rollbackCheck,
+  migrationCheck,
   linkCheck,
   clockCheck,
   versionCheck,

@@ -1,5 +1,6 @@
 // Gathers the data for `skein doctor`: asks every member for its report, many at a time and with a timeout.
 
+import type { Migration } from '../../objects/upgrade/migration.ts';
 import type { BackupProblem } from '../../objects/health/backup-problem.ts';
 import type { CheckResult } from '../../objects/health/finding.ts';
 import { VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
@@ -91,6 +92,8 @@ export interface Examination {
   /** Findings about other zones, Placements and survival goals. */
   readonly federation?: readonly FederationProblem[] | undefined;
   readonly rollbacks?: readonly PendingRollback[] | undefined;
+  /** The migrations that have not completed. */
+  readonly migrations?: readonly Migration[] | undefined;
   /** Machines that should serve Ingresses and do not. */
   readonly closedNodes?: readonly ClosedNode[];
   /** Why certificates are not requested from certificate authorities that users have named. */
@@ -168,6 +171,7 @@ export interface ExaminationDependencies {
   /** False for a claim with a standby, which the federation's findings cover, and for the old volume of a move. */
   readonly isOnlyCopy?: (claim: LocalClaim) => boolean;
   readonly rollbacks?: () => readonly PendingRollback[];
+  readonly migrations?: () => readonly Migration[];
   readonly proxy?: () => ProxyReport;
 }
 
@@ -185,6 +189,7 @@ export async function examine(
     survival,
     isOnlyCopy = () => true,
     rollbacks,
+    migrations,
     proxy,
   }: ExaminationDependencies,
   isFresh = false,
@@ -227,6 +232,7 @@ export async function examine(
     losses: losses?.(),
     federation: [...(federation?.() ?? []), ...unmetGoals],
     rollbacks: rollbacks?.(),
+    migrations: migrations?.(),
     servers: extensionServers(view),
     closedNodes: [...closedNodes(view.list('Node')), ...closedPorts(view.list('Node'))],
     unasked: view.list('IngressClass').flatMap((one) => authorityProblem(one) ?? []),

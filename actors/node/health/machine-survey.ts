@@ -63,7 +63,6 @@ export const machineSchema = z.object({
         mtu: count,
         isOpen: z.boolean(),
         hasWire: z.boolean(),
-        /** Not reported by peers of the first release that had a pod network. */
         port: count.optional(),
       }),
     )

@@ -13,7 +13,7 @@ const REFERRALS_LIMIT = 6;
 
 type FindBlob = (peer: string, request: BlobRequest) => Promise<Result<OpenBlob>>;
 
-/** Returns the handler of blob requests. Peers that do not offer to relay, as in earlier releases, are always served. */
+/** Returns the handler of blob requests. Peers that do not offer to relay are always served. */
 export function createBlobServer(
   find: FindBlob,
   clock: Pick<Clock, 'monotonicMs'>,

@@ -89,10 +89,7 @@ export type ReplicaRequest = Readonly<z.infer<typeof replicaRequest>>;
 export const requestedReplica = (header: unknown): ReplicaRequest | undefined =>
   replicaRequest.safeParse(header).data;
 
-/**
- * With a request, the other peer reports only on the loaded image with that digest (`image-replicas.ts`). A peer of
- * release 0.2 ignores the field and sends its whole list.
- */
+/** With a request, the other peer reports only on the loaded image with that digest (`image-replicas.ts`). */
 export async function requestImageList(
   mesh: Pick<Mesh, 'openStream'>,
   peer: string,

@@ -1,7 +1,7 @@
 // Wires up peer-to-peer image sharing: registries, other peers, the local registry server, and the zone's record of
 // images.
 
-import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../runtime/index.ts';
@@ -214,7 +214,6 @@ export async function openImages(deps: SharedImagesDependencies): Promise<Shared
     },
     known: (image, via) => knownImage(store.view, image, via),
     remember: (image, digest, sources, via) => {
-      if (!hasLevelFeature(store.view, via === undefined ? 'images' : 'registry-sources')) return;
       const transaction = rememberImage(store.view, image, digest, sources, via);
       if (transaction === undefined) return;
       void store.transact(transaction).then((written) => {

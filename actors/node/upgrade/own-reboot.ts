@@ -71,8 +71,7 @@ export function ownRebootLoop({
       const written = await store.transact(
         rebootRecord.swap(store.view, { ...request, boot: '', failure }),
       );
-      // The leader of an earlier release refuses the report.
-      return written.ok || written.error.code === 'forbidden' ? undefined : RETRY_MS;
+      return written.ok ? undefined : RETRY_MS;
     },
   };
 }

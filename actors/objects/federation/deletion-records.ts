@@ -8,7 +8,6 @@
 import { z } from 'zod';
 import {
   defineRecords,
-  hasLevelFeature,
   type Operation,
   type StoreView,
   type TypedRecord,
@@ -44,9 +43,6 @@ const deletionRecords = defineRecords<DeletionRecord>(deletionsPrefix, deletionS
 
 export const deletionRecordOf = (key: ObjectKey): TypedRecord<DeletionRecord> =>
   deletionRecords.at(namespaceOf(key) + storeKey(key));
-
-export const recordsDeletions = (records: Records): boolean =>
-  hasLevelFeature(records, 'deletion-records');
 
 export const deletedUids = (records: Records, key: ObjectKey): readonly string[] =>
   deletionRecordOf(key).read(records)?.uids ?? [];
@@ -106,7 +102,7 @@ export function recordDeletions(
   writes: readonly ObjectWrite[],
   behalf: Behalf | undefined,
 ): readonly Operation[] {
-  if (charterOf(records) === undefined || !recordsDeletions(records)) return [];
+  if (charterOf(records) === undefined) return [];
   return writes.flatMap((write) => {
     const { type, kind } = write;
     if (type === 'create' || !canBeMirrored(kind) || !endsMirroring(write)) return [];

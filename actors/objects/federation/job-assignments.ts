@@ -8,13 +8,7 @@
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import { z } from 'zod';
-import {
-  hasLevelFeature,
-  levelKey,
-  prefixEnd,
-  watchAlways,
-  watchPrefix,
-} from '../../../consensus/index.ts';
+import { prefixEnd, watchAlways, watchPrefix } from '../../../consensus/index.ts';
 import type { KeyValue, Store, StoreView } from '../../../consensus/index.ts';
 import { isManagedHere } from '../../kinds/batch/job.ts';
 import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
@@ -151,10 +145,8 @@ export function isRunOfFollowingCronJob(records: Records, namespace: string, job
 /** The zones of the namespace that are not known to support assignments. That level also brings the report. */
 export function zonesWithoutAssignments(records: Records, namespace: string): readonly string[] {
   const { among = [], self } = spreadOf(records, namespace) ?? {};
-  return among.filter((zone) =>
-    zone === self
-      ? !hasLevelFeature(records, 'jobs-anywhere')
-      : kindsReport.read(records, zone, namespace) === undefined,
+  return among.filter(
+    (zone) => zone !== self && kindsReport.read(records, zone, namespace) === undefined,
   );
 }
 
@@ -215,7 +207,7 @@ export function watchAssignments(
         all();
       },
     }),
-    ...[charterKey, levelKey].map((prefix) => watchPrefix(store, prefix, all)),
+    watchPrefix(store, charterKey, all),
     watchAlways(store, ALL_COUNTS_PREFIX, prefixEnd(ALL_COUNTS_PREFIX), {
       events: (events) => {
         for (const { kv } of events) {

@@ -10,7 +10,6 @@ import { defineRecords, type StoreView, type TypedRecord } from '../../../consen
 import type { ObjectKey } from '../../kinds/kinds.ts';
 import { storeKey } from '../store/object-keys.ts';
 import { spreadOf, zonesPrefix } from './charter.ts';
-import { recordsDeletions } from './deletion-records.ts';
 import { namespaceOf } from './mirrored-kinds.ts';
 
 type Records = Pick<StoreView, 'get'>;
@@ -26,7 +25,7 @@ export const successorWriteOf = (key: ObjectKey): TypedRecord<{ term: number }> 
 export function termAsSuccessor(records: Records, namespace: string): number | undefined {
   const spread = spreadOf(records, namespace);
   const isSuccessor = spread?.isHome === true && spread.term !== spread.since;
-  return isSuccessor && recordsDeletions(records) ? spread.term : undefined;
+  return isSuccessor ? spread.term : undefined;
 }
 
 export function isWrittenSinceTakeover(records: Records, key: ObjectKey): boolean {

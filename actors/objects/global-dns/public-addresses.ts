@@ -4,8 +4,8 @@
 //   own status --public addresses only--> report --mirrored--> status in other zones, while this zone is reachable
 
 import { z } from 'zod';
-import { hasLevelFeature, prefixEnd, watchAlways } from '../../../consensus/index.ts';
-import type { Store, StoreView } from '../../../consensus/index.ts';
+import { prefixEnd, watchAlways } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
 import { ENDPOINTS_LIMIT, PUBLIC_ADDRESSES_LIMIT } from '../../../mesh/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
 import type { KindId, KubernetesObject, Stored } from '../../kinds/kinds.ts';
@@ -49,12 +49,7 @@ export function listedAddresses(kind: KindId, object: KubernetesObject | undefin
 }
 
 /** This zone's report about a namespace. */
-export function reportedAddresses(
-  view: Nodes,
-  records: Pick<StoreView, 'get'>,
-  namespace: string,
-): ReportedAddresses {
-  if (!hasLevelFeature(records, 'global-dns')) return {};
+export function reportedAddresses(view: Nodes, namespace: string): ReportedAddresses {
   const own = publicAddressesIn(view);
   const entries = KINDS.flatMap((kind) =>
     (view.list(kind, namespace) as readonly KubernetesObject[]).flatMap((object) => {

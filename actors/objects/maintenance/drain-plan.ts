@@ -157,8 +157,7 @@ const replacementText = (workload: CountedWorkload): string =>
 
 function maySurge({ facts }: DrainState, workload: CountedWorkload, pod: Pod): boolean {
   const deployment = workload.kind === 'Deployment' ? facts.deployment(workload) : undefined;
-  if (deployment === undefined || facts.surge === undefined) return false;
-  if (facts.surge === 'rollout' && deployment.spec?.paused === true) return false;
+  if (deployment === undefined || !facts.mayMark(pod)) return false;
   return allowsSurge(deployment, pod, (name) =>
     facts.claim({ namespace: workload.namespace, name }),
   );
@@ -240,14 +239,6 @@ function surgeActions(
   added: readonly Pod[],
   live: readonly Pod[],
 ): readonly MaintenanceAction[] {
-  if (state.facts.surge === 'rollout') {
-    const deployments = new Map(
-      added
-        .flatMap((pod) => findWorkload(pod) ?? [])
-        .map((workload) => [workloadId(workload), workload]),
-    );
-    return [...deployments.values()].map((deployment) => ({ type: 'restart', deployment }));
-  }
   return live
     .filter(
       (pod) => (added.includes(pod) || state.surged.has(pod.metadata.uid)) && !hasSurgeMark(pod),

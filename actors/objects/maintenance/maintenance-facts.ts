@@ -22,8 +22,8 @@ export interface ClusterFacts {
   readonly unplaceable: (pods: readonly Pod[]) => readonly Pod[];
   /** Why the pod's replacement may not get an image, while these machines take no pods. Absent if that is unknown. */
   readonly imageObstacle?: (pod: Pod, machines: readonly string[]) => ImageObstacle | undefined;
-  /** How a Deployment gets a further pod: by a mark on the old one, or by a rollout. Undefined if it cannot. */
-  readonly surge: 'mark' | 'rollout' | undefined;
+  /** Whether the pod may be marked, so that its ReplicaSet starts a further pod before it is evicted. */
+  readonly mayMark: (pod: Pod) => boolean;
   /** The work that must end before this maintenance has its turn. */
   readonly otherWork?: string | undefined;
   /** The machines that other maintenances remove. */
@@ -74,7 +74,6 @@ export type MaintenanceAction =
   | ApiAction
   | { readonly type: 'update-node'; readonly node: Stored<'Node'> }
   | { readonly type: 'mark' | 'unmark'; readonly pod: Pod }
-  | { readonly type: 'restart'; readonly deployment: NamedObject }
   | { readonly type: 'leave'; readonly machine: string };
 
 export type ActionResult =
@@ -85,7 +84,7 @@ function targetOf(action: MaintenanceAction): string {
   if ('pod' in action) return action.pod.metadata.uid;
   if ('node' in action) return action.node.metadata.name;
   if ('machine' in action) return action.machine;
-  const { namespace, name } = 'claim' in action ? action.claim : action.deployment;
+  const { namespace, name } = action.claim;
   return `${namespace}/${name}`;
 }
 

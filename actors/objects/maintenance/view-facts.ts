@@ -17,7 +17,7 @@ function podsOf(view: ObjectView, workload: Workload): readonly Stored<'Pod'>[] 
   return pods.filter((pod) => belongsTo(pod, workload));
 }
 
-export const viewFacts = (view: ObjectView): Omit<ClusterFacts, 'surge' | 'unplaceable'> => ({
+export const viewFacts = (view: ObjectView): Omit<ClusterFacts, 'mayMark' | 'unplaceable'> => ({
   nodes: view.list('Node'),
   podsOn: (node) => view.podsOnNode(node),
   podsOf: (workload) => podsOf(view, workload),

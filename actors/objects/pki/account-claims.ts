@@ -5,7 +5,7 @@ import type { Result } from '../../../runtime/index.ts';
 /** The default issuer and audience of such tokens, as in Kubernetes. */
 export const ACCOUNT_ISSUER = 'https://kubernetes.default.svc.cluster.local';
 
-/** All peers can verify EdDSA, and all other programs can verify ES256. */
+/** Tokens are signed with ES256. Those that were issued at format level 1 have EdDSA, and are valid until they expire. */
 export type AccountAlgorithm = 'ES256' | 'EdDSA';
 
 /**

@@ -2,7 +2,6 @@
 // time. Such pods never run twice.
 
 import type { Pod, Volume } from 'kubernetes-types/core/v1.d.ts';
-import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { SINGLE_WRITER } from '../../kinds/pod/single-writer.ts';
 import { GEO_PROVISIONER, isGeoVolume } from '../storage/geo-volumes.ts';
@@ -79,10 +78,3 @@ export function withWriterMark<P extends Pod>(
     metadata: { ...pod.metadata, annotations: { ...annotations, [SINGLE_WRITER]: 'true' } },
   };
 }
-
-/** For a pod that is being bound to a node. At its creation, its claims may not have existed. */
-export const withLateWriterMark = <P extends Pod>(
-  view: PodAdmissionContext['view'],
-  records: Pick<StoreView, 'get'>,
-  pod: P,
-): P => (hasLevelFeature(records, 'late-writer-marks') ? withWriterMark(pod, { view }) : pod);

@@ -1,7 +1,7 @@
 // The zone's eviction policy: how long the pods of an unreachable node wait before they are replaced and deleted. Pure.
 
 import { z } from 'zod';
-import { defineRecord, hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
+import { defineRecord, type StoreView } from '../../../consensus/index.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 
 export const evictionPolicyKey = '/skein/eviction-policy';
@@ -73,12 +73,8 @@ export const changedPolicy = (
 ): EvictionPolicy =>
   ({ ...(preset === undefined ? old : PRESETS[preset]), ...fields }) as EvictionPolicy;
 
-/**
- * The eviction policy in force. Controllers of release 0.2.0 replace a pod only once it is deleted, so there are no
- * delays until the format level is raised.
- */
+/** The eviction policy in force. */
 export function evictionPolicy(records: Pick<StoreView, 'get'>): EvictionPolicy {
-  if (!hasLevelFeature(records, 'eviction-policy')) return { ...DEFAULT_POLICY, ...NO_WAITING };
   return { ...DEFAULT_POLICY, ...evictionPolicyRecord.read(records) };
 }
 

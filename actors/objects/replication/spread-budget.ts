@@ -8,7 +8,7 @@
 // name order waits for the other to give way.
 
 import { z } from 'zod';
-import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
+import type { StoreView } from '../../../consensus/index.ts';
 import { wait } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { controllerOf, timestamp } from '../../kinds/meta/meta.ts';
@@ -71,9 +71,9 @@ export function otherZonesOf(records: Records, namespace: string): readonly stri
   return among.filter((zone) => zone !== self);
 }
 
-/** Whether evictions in the namespace need a reservation. An earlier Raft leader would refuse one. */
+/** Whether evictions in the namespace need a reservation. */
 export const needsReservation = (records: Records, namespace: string): boolean =>
-  hasLevelFeature(records, 'zone-reports') && otherZonesOf(records, namespace).length > 0;
+  otherZonesOf(records, namespace).length > 0;
 
 export const unknownSumText = (zones: readonly string[]): string =>
   `the number of healthy pods in all zones is unknown until zone ${zones.join(', ')} responds again, or is removed with skein zones remove`;

@@ -1,7 +1,7 @@
 // Allocates cluster IPs and node ports of Services: each is a key, written in the Service's transaction.
 
 import type { Service, ServiceSpec } from 'kubernetes-types/core/v1.d.ts';
-import { atRevision, hasLevelFeature, unchangedKey } from '../../../consensus/index.ts';
+import { atRevision, unchangedKey } from '../../../consensus/index.ts';
 import type { Compare, Operation, StoreView } from '../../../consensus/index.ts';
 import {
   addressAt,
@@ -120,14 +120,8 @@ function isInside(range: Cidr, address: Address): boolean {
 }
 
 /** Whether an address is reserved; the addresses of the API and of DNS are only for their own Services. */
-const isReserved = (
-  address: string,
-  network: ZoneNetwork,
-  { seed, view }: AllocationContext,
-): boolean =>
-  (address === dnsAddressOf(network) &&
-    (seed !== `${DNS_SERVICE.namespace}/${DNS_SERVICE.name}` ||
-      !hasLevelFeature(view, 'cluster-dns'))) ||
+const isReserved = (address: string, network: ZoneNetwork, { seed }: AllocationContext): boolean =>
+  (address === dnsAddressOf(network) && seed !== `${DNS_SERVICE.namespace}/${DNS_SERVICE.name}`) ||
   (address === apiAddressOf(network) && seed !== `${API_SERVICE.namespace}/${API_SERVICE.name}`);
 
 /** Allocates `key`; undefined when another Service has it. */

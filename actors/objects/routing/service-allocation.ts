@@ -1,7 +1,6 @@
 // Allocates everything that a write of a Service needs: its cluster IPs and node ports, or its virtual IPs. Pure.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import {
   virtualIpsOf,
   wantsVirtualIp,
@@ -33,7 +32,7 @@ export function allocateService(
 ): { readonly object: Service } & Allocation {
   const { spec, allocation } = allocateAddresses(service.spec ?? {}, context);
   const held = heldBy(old, context);
-  const isVirtual = wantsVirtualIp(service) && hasLevelFeature(context.view, 'virtual-ips');
+  const isVirtual = wantsVirtualIp(service);
   const found = (isVirtual ? (spec.ipFamilies ?? []) : []).map((family) => {
     const address = held.find((one) => familyOf(one) === family);
     return address === undefined ? allocateVirtualIp(family, context) : { address };

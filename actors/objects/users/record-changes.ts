@@ -1,6 +1,6 @@
 // Writes the records of users and credentials, each by compare-and-swap.
 
-import { hasLevelFeature, type Store, type TypedRecord } from '../../../consensus/index.ts';
+import type { Store, TypedRecord } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { inNameOf } from '../store/object-store.ts';
 import type { Behalf } from '../store/write-origin.ts';
@@ -26,11 +26,6 @@ export async function changeRecord<T>(
   change: (present: T | undefined) => Result<T | undefined>,
   behalf?: Behalf,
 ): Promise<Result<T | undefined>> {
-  if (!hasLevelFeature(store.view, 'users')) {
-    const remedy = 'finish the upgrade first, with `skein upgrade finish`';
-    const why = `peers of an earlier release know no users and no revocations: ${remedy}`;
-    return failed(new SkeinError('invalid', why));
-  }
   const current = await store.barrier(BARRIER_TIMEOUT_MS);
   if (!current.ok) return current;
   for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {

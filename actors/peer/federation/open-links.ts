@@ -1,6 +1,6 @@
 // Opens a peer's federation links, to the zones that the charter lists.
 
-import { hasLevelFeature, levelOf, watchKey, type Store } from '../../../consensus/index.ts';
+import { levelOf, watchKey, type Store } from '../../../consensus/index.ts';
 import { createFederationLinks, ownZoneReport, standaloneLinks } from '../../../mesh/index.ts';
 import type {
   KnownZone,
@@ -72,7 +72,6 @@ function ownState(store: Store, name: string): OwnState {
     hasQuorum: leader !== undefined && staleMs < QUORUM_AGE_MS,
     voters,
     ...(upgrade?.isComplete === true && { upgraded: upgrade.id }),
-    publishesEndpoints: hasLevelFeature(view, 'global-dns'),
   };
 }
 

@@ -102,6 +102,8 @@ export interface HostOptions extends NodeSettings {
   readonly join?: { readonly address: string; readonly token?: string };
   /** Federates the zone that this peer creates with the zone of the peer at ADDRESS. */
   readonly tie?: { readonly address: string; readonly token: string };
+  /** The zone was stopped, and its data is migrated if it is too old for this release to serve. */
+  readonly mayMigrate?: boolean;
   /**
    * Restores a zone from a backup, unless this directory was restored from it already. The old machines must be gone.
    */

@@ -1,6 +1,5 @@
 // The API resources that need this machine's keys or credentials. All other resources are provided by features.
 
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import { ok } from '../../../runtime/index.ts';
 import { backups } from '../../resources/backup/backup-resource.ts';
 import type { BackupSource } from '../../resources/backup/backup-source.ts';
@@ -32,7 +31,6 @@ export function resourcesOf(
     name,
     zone,
     version,
-    admitsEphemeral: () => hasLevelFeature(deps.store.view, 'ephemeral-machines'),
     createToken: admission.createToken,
     tokens: admission.tokens,
     revokeToken: admission.revokeToken,

@@ -118,8 +118,11 @@ export function memberPorts(
     restart: (why) => end.fail(new SkeinError('stopped', why, { reason: 'restart' })),
     onFailure: (path, error) => {
       options.log.error('an actor of this peer failed permanently', { path, why: error.message });
-      if (!isFenced(error)) crashRecord.failed(`${path}: ${error.message}`);
-      end.fail(isFenced(error) ? error : new Error(`${path}: ${error.message}`, { cause: error }));
+      // Safe mode would cure neither, and their messages have the remedy.
+      const isRefusal =
+        isFenced(error) || (error instanceof SkeinError && error.code === 'unsupported');
+      if (!isRefusal) crashRecord.failed(`${path}: ${error.message}`);
+      end.fail(isRefusal ? error : new Error(`${path}: ${error.message}`, { cause: error }));
       // The peer's start may be waiting for something that can no longer happen, so admission is stopped.
       admission.stop();
     },

@@ -31,7 +31,6 @@ const fullPeerSettings = ({ store, mesh }: OpenedParts, zone: string): ExtraReso
       'How many peers hold the whole state; one object, named `zone`. Without `count` the zone chooses. ' +
       '[Large zones](../concepts/large-zones.md) explains the roles.',
     record: fullPeersRecord,
-    feature: 'light-peers',
     spec: z.strictObject({ count: z.number().int().min(1).max(10_000).optional() }),
     show: () => {
       const count = fullPeersSetting(store.view);

@@ -54,9 +54,7 @@ export function executableDownload({
 }
 
 export const machinesFeature: Feature = {
-  duties: ({ parts: { objects } }) => [
-    { ...controllerDuty(volumeMachinesController, objects), levelFeature: 'ephemeral-machines' },
-  ],
+  duties: ({ parts: { objects } }) => [controllerDuty(volumeMachinesController, objects)],
   recordRules: () => [growthRule],
   start: ({ parts }) => {
     const { store, objects, system } = parts;
@@ -67,7 +65,6 @@ export const machinesFeature: Feature = {
       kind: 'GrowthSettings',
       description: 'The machines that an autoscaler adds to this zone. See `skein zones grow`.',
       record: growthRecord,
-      feature: 'zone-growth',
       spec: growthSchema,
       show: (): Omit<GrowthSettings, 'metadata'> => ({
         spec: growthRecord.read(store.view) ?? {},

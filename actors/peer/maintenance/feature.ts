@@ -6,7 +6,10 @@ import { callOwnApi } from '../../api/request/own-calls.ts';
 import { FRESH_MS, surveySupply } from '../../node/images/supply-actor.ts';
 import { ownDepartureLoop } from '../../node/maintenance/own-departure.ts';
 import { maintenances } from '../../resources/maintenance/maintenance-resource.ts';
-import { maintenanceRecordRules } from '../../resources/maintenance/maintenance-rights.ts';
+import {
+  maintenanceRecordRules,
+  mayEvict,
+} from '../../resources/maintenance/maintenance-rights.ts';
 import { operations } from '../../resources/maintenance/operations-resource.ts';
 import { maintenanceDuty } from '../../zone/maintenance/maintenance-duty.ts';
 import { storedPeers } from '../../zone/pki/records.ts';
@@ -19,13 +22,14 @@ const peerNamedIn =
     storedPeers(records).find((peer) => peer.name === name && peer.endedAtMs === undefined)?.peer;
 
 export const maintenanceFeature: Feature = {
-  duties: ({ parts, parts: { store, objects }, ports: { clock }, api }) => [
+  duties: ({ parts, parts: { store, objects }, ports: { clock }, api, authorization }) => [
     maintenanceDuty({
       store,
       objects,
       tryPlacement: trialPlacement(objects.view, store.view),
       surveySupply: (pods) => surveySupply({ ...parts, clock }, pods, FRESH_MS),
       peerNamed: peerNamedIn(store.view),
+      mayEvict: (user, pod) => mayEvict(authorization, user, pod),
       callAs: (user) => callOwnApi(api(), user),
     }),
   ],

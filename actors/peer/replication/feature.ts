@@ -1,6 +1,6 @@
 // The replication feature: the workload controllers, and the node lifecycle that replaces the pods of lost nodes.
 
-import { hasLevelFeature, maxStoreBytes, sharesOf, type Store } from '../../../consensus/index.ts';
+import { maxStoreBytes, sharesOf, type Store } from '../../../consensus/index.ts';
 import { createUsageCollection } from '../../node/metrics/telemetry/usage-collection.ts';
 import {
   changedPolicy,
@@ -25,7 +25,6 @@ import type { ExtraResource } from '../../api/extra-resources.ts';
 
 const showEvictionPolicy = (store: Pick<Store, 'view'>) => ({
   spec: evictionPolicy(store.view),
-  status: { awaitsUpgrade: !hasLevelFeature(store.view, 'eviction-policy') },
 });
 
 export type EvictionPolicyObject = SettingsObject<ReturnType<typeof showEvictionPolicy>>;
@@ -41,7 +40,6 @@ const evictionPolicies = (store: Pick<Store, 'view' | 'transact'>): ExtraResourc
       '[Safety](../concepts/safety.md) explains each time. `preset` is applied before the other ' +
       'fields.',
     record: evictionPolicyRecord,
-    feature: 'eviction-policy',
     spec: evictionPolicyChange,
     show: () => showEvictionPolicy(store),
     change: (change) => ok(changedPolicy(evictionPolicy(store.view), change)),
@@ -66,7 +64,6 @@ export const replicationFeature: Feature = {
         objects,
         createUsageCollection({ system, mesh, clock: ports.clock }),
         apiAuthority,
-        () => hasLevelFeature(store.view, 'kubernetes-slices'),
         { series, ask, federation },
         options.hasControllers === false,
         Math.min(maxStoreBytes, sharesOf(ports.zoneLog.memory).stateBytes),

@@ -1,7 +1,6 @@
 // The users feature: invitations and logins, OIDC, and the revocation of tokens and certificates.
 
 import { X509Certificate } from 'node:crypto';
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import { failed, SkeinError } from '../../../runtime/index.ts';
 import type { ApiOptions } from '../../api/options.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
@@ -90,22 +89,12 @@ const authenticationConfigurations = ({ store, link }: UserDependencies): ExtraR
       "The zone's OIDC providers. `spec.jwt` is the list of that name in Kubernetes' AuthenticationConfiguration, " +
       'each with an optional `signIn`, and `status.link` is where their users sign in. A client secret is never returned.',
     record: authenticationRecord,
-    feature: 'users',
     spec: authenticationSpec,
     show: (): Omit<AuthenticationSettings, 'metadata'> => ({
       spec: hideClientSecrets(authenticationIn(store.view)) as AuthenticationSettings['spec'],
       status: { link: link({}) },
     }),
     change: (spec) => {
-      if (
-        spec.jwt.some(({ signIn }) => signIn !== undefined) &&
-        !hasLevelFeature(store.view, 'oidc-sign-in')
-      ) {
-        const remedy = 'finish the upgrade first, with `skein upgrade finish`';
-        return failed(
-          new SkeinError('invalid', `peers of an earlier release would ignore signIn: ${remedy}`),
-        );
-      }
       for (const [at, authenticator] of spec.jwt.entries()) {
         const mapping = compileClaimMapping(authenticator);
         const isOwn = authenticator.issuer.url === ACCOUNT_ISSUER;

@@ -1,6 +1,6 @@
 // Lists the certificate of this machine's administrator, and has it replaced once it is revoked.
 
-import { hasLevelFeature, levelKey, watchKey, type Store } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
 import type { LoopDefinition } from '../../../runtime/index.ts';
 import { recordCredential } from '../../objects/users/record-changes.ts';
 import { credentialIn, credentialRecords, idOf } from '../../objects/users/records.ts';
@@ -27,7 +27,6 @@ export function watchOwnCertificate(
     return credentialIn(store.view, idOf(hash))?.revokedAtMs !== undefined;
   };
   const reconcile = async (renewing: Renewing): Promise<number | undefined> => {
-    if (!hasLevelFeature(store.view, 'users')) return undefined;
     if (isRevoked() && !(await renewing.hurry())) return RETRY_MS;
     const own = adminCertificate(location());
     if (own === undefined || !own.record.groups.includes(MASTERS)) return CHECK_INTERVAL_MS;
@@ -40,7 +39,7 @@ export function watchOwnCertificate(
   return {
     isRevoked,
     loop: (renewing) => ({
-      watch: ({ wake }) => [credentialRecords.watch(store, wake), watchKey(store, levelKey, wake)],
+      watch: ({ wake }) => [credentialRecords.watch(store, wake)],
       step: () => reconcile(renewing),
     }),
   };

@@ -1,7 +1,6 @@
 // Delegated domains as an API resource, with their name servers, names and endpoints as this peer sees them.
 
 import { z } from 'zod';
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import { ok } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { targetsOf } from '../../node/global-dns/domain-plan.ts';
@@ -117,10 +116,6 @@ function addDomain(deps: DomainDependencies, body: unknown): ReturnType<ExtraRes
   if (!parsed.success) {
     const { path, message } = parsed.error.issues[0]!;
     return refuse('invalid', `${path.join('.')}: ${message}`);
-  }
-  if (!hasLevelFeature(store.view, 'global-dns')) {
-    const remedy = 'finish the upgrade first, with `skein upgrade finish`';
-    return refuse('invalid', `peers of an earlier release cannot be name servers: ${remedy}`);
   }
   const name = normalDomain(parsed.data.metadata.name);
   const wanted = parsed.data.spec?.servers ?? [];

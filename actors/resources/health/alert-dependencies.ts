@@ -1,6 +1,6 @@
 // What the resources about alerts share: their dependencies, the cells of their tables, and the check of the level.
 
-import { hasLevelFeature, type Store, type StoreView } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { Objects, ObjectView } from '../../objects/objects.ts';
@@ -27,16 +27,11 @@ export const textAt =
 
 export const nameCell = textAt('metadata', 'name');
 
-export const UNFINISHED_UPGRADE =
-  "peers of an earlier release do not support a namespace's own rules, receivers and silences: upgrade all peers, then run `skein upgrade finish`";
-
 /** Why a receiver or silence cannot be added to this namespace. */
 export function namespaceProblem(
-  records: Pick<StoreView, 'get'>,
   view: Pick<ObjectView, 'get'>,
   namespace: string,
 ): string | undefined {
-  if (!hasLevelFeature(records, 'namespace-alerts')) return UNFINISHED_UPGRADE;
   return view.get('Namespace', '', namespace) === undefined
     ? `there is no namespace "${namespace}": skein get namespaces lists them`
     : undefined;

@@ -15,6 +15,8 @@ import { ownZone } from '../../objects/federation/charter.ts';
 import { primaryOf, replicatedClaim } from '../../objects/federation/primary-record.ts';
 import { failoverOutlook } from '../../objects/federation/writer-status.ts';
 import { isAuxiliaryClaim } from '../../objects/storage/volume-moves.ts';
+import { pendingMigrations } from '../../objects/upgrade/migration.ts';
+import { MIGRATIONS } from '../upgrade/migrations.ts';
 import { imageFindings } from '../protection/image-findings.ts';
 import { survivalFindings } from '../protection/survival.ts';
 
@@ -69,5 +71,6 @@ export const examinationDependencies = (
     );
   },
   rollbacks: () => pendingRollbacks(store.view),
+  migrations: () => pendingMigrations(store.view, MIGRATIONS),
   proxy: () => proxyReport(objects.view, store.view),
 });

@@ -89,7 +89,7 @@ async function createReceiver(deps: AlertDependencies, request: ExtraRequest) {
   if (!spec.ok) return spec;
   const [nameProblem] = subdomainProblems(name);
   const problem =
-    namespaceProblem(store.view, objects.view, namespace) ??
+    namespaceProblem(objects.view, namespace) ??
     (nameProblem && `metadata.name is "${name}": ${nameProblem}`) ??
     specProblem(deps, spec.value, namespace);
   if (problem !== undefined) return refuse('invalid', problem);
@@ -219,7 +219,6 @@ const settings = ({ store }: AlertDependencies): ExtraResource =>
     kind: 'AlertSettings',
     description: 'The internal targets to which the receivers of namespaces may send.',
     record: allowedTargetsRecord,
-    feature: 'namespace-alerts',
     spec: alertSettingsSpec,
     show: (): Pick<AlertSettings, 'spec'> => ({
       spec: { allowedTargets: allowedTargetsRecord.read(store.view)?.targets ?? [] },

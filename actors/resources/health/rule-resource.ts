@@ -1,6 +1,5 @@
 // Users' alerting rules with their state, as a read-only API resource.
 
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import { createPace } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import type { AlertRuleObject } from '../../api/prometheus/rule-groups.ts';
@@ -13,7 +12,7 @@ import { isPending, statusRecords } from '../../zone/health/user-rules/rule-reco
 import { storedAlerts, versionOf } from '../../zone/health/user-rules/rule-records.ts';
 import type { RulePlace } from '../../zone/health/user-rules/rule-records.ts';
 import { apiVersion, reply, timeText } from '../extra-replies.ts';
-import { textAt, UNFINISHED_UPGRADE, type AlertDependencies } from './alert-dependencies.ts';
+import { textAt, type AlertDependencies } from './alert-dependencies.ts';
 
 type Records = AlertDependencies['store']['view'];
 
@@ -24,9 +23,6 @@ const textsOf = (templates: readonly NamedTemplate[]): Readonly<Record<string, s
 
 function statusOf(records: Records, place: RulePlace): AlertRuleObject['status'] {
   const { rule, namespace, namespaceUid } = place;
-  if (!hasLevelFeature(records, 'namespace-alerts')) {
-    return { state: 'ignored', error: UNFINISHED_UPGRADE, warnings: [], alerts: [] };
-  }
   const stored = statusRecords.at(`${namespace}/${rule.key}`).read(records);
   const last = stored?.version === versionOf(rule, namespaceUid) ? stored : undefined;
   const alerts = storedAlerts(records, namespace, rule.key)

@@ -1,6 +1,6 @@
 // Silences as API resources: those of the whole zone, and those that editors set in a namespace.
 
-import { hasLevelFeature, type Operation } from '../../../consensus/index.ts';
+import type { Operation } from '../../../consensus/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { hash64 } from '../../kinds/values/stable-hash.ts';
 import { uidOfNamespace } from '../../objects/namespace-uid.ts';
@@ -66,11 +66,6 @@ async function createSilence(
   kind: string,
   { body, namespace, user, behalf }: ExtraRequest,
 ) {
-  if (!hasLevelFeature(store.view, 'alerts')) {
-    const why =
-      'some peers may still run an earlier release, which does not support alerts: finish the upgrade first, see skein upgrade';
-    return refuse('invalid', why);
-  }
   const parsed = silenceRequest.safeParse(body['spec']);
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
@@ -78,7 +73,7 @@ async function createSilence(
   }
   const isNamespaced = kind !== 'AlertSilence';
   const problem =
-    (isNamespaced ? namespaceProblem(store.view, view, namespace) : undefined) ??
+    (isNamespaced ? namespaceProblem(view, namespace) : undefined) ??
     unknownTarget(parsed.data, namespace, view);
   if (problem !== undefined) return refuse('invalid', problem);
   const setAtMs = clock.wallMs();

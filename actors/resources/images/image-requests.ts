@@ -1,7 +1,7 @@
 // Serves the requests for loaded images, of the zone or of a namespace: first the blobs in chunks, then the image's name.
 
 import { z } from 'zod';
-import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { ok, withTimeout, type Clock } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
@@ -179,11 +179,6 @@ export async function loadImage(
   clock: Clock,
 ): Reply {
   const { view } = deps.store;
-  if (!hasLevelFeature(view, 'images')) {
-    const sentence =
-      'some peers may still run an earlier release, which does not support loaded images: finish the upgrade first, see skein upgrade';
-    return refuse('invalid', sentence);
-  }
   const { data: asked } = loadRequest.safeParse(request.body['spec']);
   if (asked === undefined) {
     return refuse('invalid', 'spec must have either piece, replicate, or image and digest');

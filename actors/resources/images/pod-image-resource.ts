@@ -16,7 +16,7 @@ import type { PeerParts } from '../peer-parts.ts';
 export interface PodImageStatus extends ImageDescription {
   /** Whether a user loaded the image, so that no registry has its digest. */
   readonly isLoaded: boolean;
-  /** Tells an image without an entrypoint from a peer of 0.4.0 or earlier, whose `config` never has one. */
+  /** The command line of 0.5.0 uses `config` only if this is set. */
   readonly includesCommand?: true;
 }
 

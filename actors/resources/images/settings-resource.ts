@@ -2,7 +2,7 @@
 
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { zoneSettings, type SettingsObject } from '../zone-settings.ts';
-import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import {
   changedSettings,
@@ -28,7 +28,6 @@ export const imageSettingsResource = ({
       '`whenAway` says whether pods get the last known image during a registry ' +
       'outage.',
     record: imageSettingsRecord,
-    feature: 'images',
     spec: imageSettingsChange,
     show: () => ({ spec: imageSettings(store.view) }),
     change: (change, { may }) => {
@@ -40,11 +39,6 @@ export const imageSettingsResource = ({
         if (secret === '' || may({ ...reading, namespace, name })) continue;
         const why = `you may not read the Secret ${secret}, so you may not share its credentials either`;
         return failed(new SkeinError('forbidden', why));
-      }
-      if (mirrorSecret !== '' && !hasLevelFeature(store.view, 'registry-sources')) {
-        const why =
-          'spec.mirrorSecret: older peers would ignore it: upgrade all peers, then run skein upgrade finish';
-        return failed(new SkeinError('invalid', why));
       }
       const next = changedSettings(imageSettings(store.view), change);
       return typeof next === 'string' ? failed(new SkeinError('invalid', next)) : ok(next);

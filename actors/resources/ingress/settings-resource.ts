@@ -48,7 +48,6 @@ export const ingressSettings = (store: Pick<Store, 'view' | 'transact'>): ExtraR
       'The settings of the ingress proxies, such as trusted load balancers; one object, named ' +
       '`zone`. [ingress-nginx compatibility](ingress-nginx.md#settings) lists the keys.',
     record: ingressConfigRecord,
-    feature: 'ingress-settings',
     spec: settingsChange,
     show: () => showSettings(readIngressConfig(store.view)),
     change: (change) => {

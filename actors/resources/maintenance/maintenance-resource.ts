@@ -1,6 +1,6 @@
 // Maintenances as an API resource: start a drain, a reboot or a removal, follow it, and cancel it.
 
-import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
 import { failed, randomHex, SkeinError, type Clock, type Random } from '../../../runtime/index.ts';
 import type { Authorization } from '../../api/authorization/authorizer.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
@@ -102,11 +102,6 @@ export function maintenances(deps: MaintenanceResourceDependencies): ExtraResour
     const spec = parsed.value;
     const why = whyNotMaintain(authorization, request.user, spec);
     if (why !== undefined) return refuse('forbidden', why);
-    if (!hasLevelFeature(store.view, 'maintenance-records'))
-      return refuse(
-        'not-found',
-        'the zone carries out maintenances only after its upgrade: run `skein upgrade finish`',
-      );
     const synced = await store.barrier(BARRIER_TIMEOUT_MS);
     if (!synced.ok)
       return failed(

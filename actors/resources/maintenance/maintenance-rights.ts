@@ -2,6 +2,7 @@
 
 import type { Authorization } from '../../api/authorization/authorizer.ts';
 import type { User } from '../../api/request/api-request.ts';
+import type { Stored } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import {
   departureRecord,
@@ -17,7 +18,7 @@ import type { Behalf } from '../../objects/store/write-origin.ts';
 
 const NODE_USER = 'system:node:';
 
-type Asked = Partial<Record<'group' | 'subresource' | 'name', string>> & {
+type Asked = Partial<Record<'group' | 'subresource' | 'namespace' | 'name', string>> & {
   readonly verb: string;
   readonly resource: string;
 };
@@ -32,6 +33,20 @@ export const isAllowed = ({ authorize }: Authorization, user: User, asked: Asked
     ...asked,
   }).allowed;
 
+export const mayEvict = (
+  authorization: Authorization,
+  user: User,
+  { metadata: { namespace, name } }: Stored<'Pod'>,
+): boolean =>
+  isAllowed(authorization, user, {
+    verb: 'create',
+    resource: 'pods',
+    subresource: 'eviction',
+    namespace,
+    name,
+  });
+
+/** Each eviction of a drain is authorized by itself, so the user needs that right only where the machines have pods. */
 export function whyNotMaintain(
   authorization: Authorization,
   user: User,
@@ -51,11 +66,10 @@ export function whyNotMaintain(
   }
   const mayDrain =
     machines.every((name) => may({ verb: 'patch', resource: 'nodes', name })) &&
-    may({ verb: 'list', resource: 'pods' }) &&
-    may({ verb: 'create', resource: 'pods', subresource: 'eviction' });
+    may({ verb: 'list', resource: 'pods' });
   return mayDrain
     ? undefined
-    : `${user.name} may not drain ${machines.join(', ')}: that takes the rights to patch the nodes, and to list and evict the pods of all namespaces`;
+    : `${user.name} may not drain ${machines.join(', ')}: that takes the rights to patch the nodes, and to list the pods of all namespaces`;
 }
 
 export const requesterOf = ({ name, groups, extra }: User): Maintenance['user'] => ({

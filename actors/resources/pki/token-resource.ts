@@ -1,6 +1,5 @@
 // Tokens as API resources: join tokens, which the log keeps, and bearer tokens, which are signed and listed by id.
 
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import { failed, type Result } from '../../../runtime/index.ts';
 import type { TokenSummary } from '../../zone/pki/join-tokens.ts';
 import { rightsOf, type MemberRights } from '../../zone/pki/records.ts';
@@ -15,7 +14,6 @@ import { credentialHandler } from '../users/credential-resources.ts';
 export interface TokenDependencies {
   /** The default zone for peers that join with the token. */
   readonly zone: string;
-  readonly admitsEphemeral: () => boolean;
   readonly createToken: (request: {
     readonly ttlMs: number;
     readonly uses: number;
@@ -99,11 +97,6 @@ async function createToken(ports: TokenDependencies, { body, user, behalf }: Ext
       return refuse(
         'invalid',
         'ephemeral machines can neither be administrators nor create a zone',
-      );
-    if (!ports.admitsEphemeral())
-      return refuse(
-        'invalid',
-        'peers of an earlier release would let ephemeral machines vote: finish the upgrade first, with `skein upgrade finish`',
       );
   }
   if (!isCount(uses, USES_LIMIT)) {
@@ -203,13 +196,11 @@ export function bearerTokens(
       if (!created.ok) return created;
       const { token, expiresAtMs } = created.value;
       const id = tokenIdOf(token);
-      if (hasLevelFeature(records.store.view, 'users')) {
-        const parents = credentialsOf(user).slice(-PARENTS_LIMIT);
-        const createdAtMs = records.clock.wallMs();
-        const record = { user: name, groups, createdAtMs, expiresAtMs, parents };
-        const listed = await recordCredential(records.store, id, { type: 'token', ...record });
-        if (!listed.ok) return listed;
-      }
+      const parents = credentialsOf(user).slice(-PARENTS_LIMIT);
+      const createdAtMs = records.clock.wallMs();
+      const record = { user: name, groups, createdAtMs, expiresAtMs, parents };
+      const listed = await recordCredential(records.store, id, { type: 'token', ...record });
+      if (!listed.ok) return listed;
       return reply({
         kind: 'BearerToken',
         apiVersion,

@@ -1,7 +1,6 @@
 // Checks a request to move claims, and chooses their machine. Pure.
 
 import { z } from 'zod';
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -186,12 +185,6 @@ export function planRequest(
   id: string,
 ): Result<Pick<VolumeMove, 'id' | 'claims' | 'node'>> {
   const { view, records } = sources;
-  if (!hasLevelFeature(records, 'volume-moves'))
-    return invalid('volumes can move once all peers are upgraded: run skein upgrade finish');
-  if (spec.restore !== undefined && !hasLevelFeature(records, 'block-backups'))
-    return invalid(
-      'a restore can replace a volume once all peers are upgraded: run skein upgrade finish',
-    );
   if (spec.restore !== undefined && spec.claims.length > 1)
     return invalid('spec.restore: name one claim');
   const get = (name: string): Claim | undefined =>

@@ -1,7 +1,6 @@
 // Checks a namespace against a survival goal, by forecasting each loss that the goal covers.
 
 import { isRemoved } from '../../zone/federation/distribution/zone-outages.ts';
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import { createPace, type Clock } from '../../../runtime/index.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
 import type { FederationProblem } from '../../node/health/examination.ts';
@@ -53,7 +52,7 @@ export interface Survival {
   readonly forNewClaims: readonly Gap[];
   /** The claims in this zone that need the goal's class. Each group is used together, and moves together. */
   readonly conversions: readonly (readonly string[])[];
-  /** The other zones that are still pulling the namespace's images. Absent at a peer of an earlier release. */
+  /** The other zones that are still pulling the namespace's images. */
   readonly pullingZones?: readonly string[];
   /** For each workload and claim, the worst of all losses. */
   readonly workloads: readonly WorkloadForecast[];
@@ -297,14 +296,8 @@ export async function checkSurvival(
   }
   const conversions = conversionsOf(facts, namespace, goal);
   const spread = spreadOf(facts.records, namespace);
-  const upgrade = {
-    why: 'the upgrade of this zone is not finished',
-    remedy: 'skein upgrade finish',
-  };
   const prerequisitesFor = (needsClass: boolean): readonly Gap[] =>
-    hasLevelFeature(facts.records, 'survival-goals')
-      ? (goal === 'zone' ? zonePrerequisites : machinePrerequisites)(facts, namespace, needsClass)
-      : [upgrade];
+    (goal === 'zone' ? zonePrerequisites : machinePrerequisites)(facts, namespace, needsClass);
   return {
     prerequisites: prerequisitesFor(conversions.length > 0),
     forNewClaims: prerequisitesFor(true),

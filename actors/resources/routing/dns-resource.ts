@@ -22,7 +22,6 @@ export const dnsResource = (store: Pick<Store, 'view' | 'transact'>): ExtraResou
       'object, named `zone`. `hosts` maps a name to its addresses or to one other name, and `forwards` maps a ' +
       'domain to its resolvers. An empty list removes an entry.',
     record: dnsSettingsRecord,
-    feature: 'cluster-dns',
     spec: dnsSettingsChange,
     show: () => ({ spec: dnsSettings(store.view) }),
     change: (change) =>

@@ -3,7 +3,7 @@
 import type { z } from 'zod';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { zoneSettings, type SettingsObject } from '../zone-settings.ts';
-import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { isIpAddress } from '../../values/ip-addresses.ts';
 import { addedRanges } from '../../objects/routing/added-ranges.ts';
@@ -44,7 +44,7 @@ function showNetwork({ store: { view }, objects }: NetworkDependencies) {
         ranges: [...held.keys()].filter((range) => held.get(range) === name),
       })),
       freeNodeRanges: freeNodeRanges(network.pods, held),
-      willGrow: growsPodRanges(network) && hasLevelFeature(view, 'pod-range-growth'),
+      willGrow: growsPodRanges(network),
       notGiven: [...takenByMachines(objects.view).keys()]
         .filter((address) => isInPool(network.pool, address))
         .sort(),
@@ -60,11 +60,6 @@ export type NetworkObject = SettingsObject<ReturnType<typeof showNetwork>>;
 export function networks({ store, objects }: NetworkDependencies): ExtraResource {
   const { view } = store;
   const change = (fields: z.infer<typeof networkChange>): Result<ZoneNetwork> => {
-    if (fields.publishOn === 'all' && !hasLevelFeature(view, 'floating-addresses')) {
-      const remedy = 'finish the upgrade first, with `skein upgrade finish`';
-      const message = `peers of an earlier release would ignore publishOn: all: ${remedy}`;
-      return failed(new SkeinError('invalid', message));
-    }
     const old = networkOf(view);
     const given = Object.entries(fields).filter(([, value]) => value !== undefined);
     const isChosen = fields.pods !== undefined && fields.pods.join() !== old.pods.join();
@@ -97,7 +92,6 @@ export function networks({ store, objects }: NetworkDependencies): ExtraResource
       "addresses of a machine, and with `primary` only at its Node's. " +
       'The status lists the ranges and addresses in use.',
     record: networkRecord,
-    feature: 'networks',
     spec: networkChange,
     show: () => showNetwork({ store, objects }),
     change,

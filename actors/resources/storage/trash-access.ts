@@ -1,7 +1,7 @@
 // Reads the trash of a zone's nodes for an API request, and decides who may use each copy.
 
-import { levelWith, type Store } from '../../../consensus/index.ts';
-import type { Mesh, NodeFacts } from '../../../mesh/index.ts';
+import type { Store } from '../../../consensus/index.ts';
+import type { Mesh } from '../../../mesh/index.ts';
 import { asSkeinError, failed, mapConcurrently, ok, SkeinError } from '../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../runtime/index.ts';
 import type { ExtraRequest } from '../../api/extra-resources.ts';
@@ -14,7 +14,6 @@ import {
   type TrashRequest,
 } from '../../node/storage/trash/trash-protocol.ts';
 import { memberOfNode } from '../../objects/node-member.ts';
-import { supportedLevel } from '../../objects/supported-level.ts';
 import type { Objects } from '../../objects/objects.ts';
 import { keepSecondsOf } from '../../objects/storage/trash-settings.ts';
 import type { TrashEntry } from '../../objects/storage/volume-trash.ts';
@@ -33,10 +32,6 @@ export interface TrashDependencies {
   readonly random: Random;
 }
 
-/** The trash came with the release that first supported format level 5. */
-export const isBeforeTrash = (facts: NodeFacts | undefined): boolean =>
-  (supportedLevel(facts ?? {}) ?? Infinity) < levelWith('deletion-records');
-
 export async function askNode(
   { mesh, objects, trash, clock }: TrashDependencies,
   node: string,
@@ -46,23 +41,15 @@ export async function askNode(
   const member = memberOfNode(objects.view, mesh, node);
   if (member === undefined || member.status === 'dead' || member.status === 'left')
     return unknown('it is unreachable');
-  const { peer, facts } = member;
+  const { peer } = member;
   const asked =
     peer === mesh.self && trash !== undefined
       ? handleTrashRequest(trash, request)
       : requestTrash(mesh, clock, peer, request);
-  return asked.then(ok, (error: unknown) =>
-    unknown(
-      isBeforeTrash(facts)
-        ? `it runs release ${facts.version}, which has no trash`
-        : asSkeinError(error).message,
-    ),
-  );
+  return asked.then(ok, (error: unknown) => unknown(asSkeinError(error).message));
 }
 
 async function readMachineTrash(deps: TrashDependencies, node: string): Promise<MachineTrash> {
-  if (isBeforeTrash(memberOfNode(deps.objects.view, deps.mesh, node)?.facts))
-    return { type: 'earlier-release' };
   const listing = await askNode(deps, node);
   return listing.ok
     ? { type: 'known', fullProvisioners: listing.value.fullProvisioners }

@@ -8,7 +8,6 @@ import { isProvisionedHere, PROVISIONED_BY } from '../../objects/storage/volume-
 /** What a machine has reported about its trash. */
 export type MachineTrash =
   | { readonly type: 'known'; readonly fullProvisioners: readonly string[] }
-  | { readonly type: 'earlier-release' }
   | { readonly type: 'unknown' };
 
 export interface TrashFacts {
@@ -37,8 +36,6 @@ function obstacleOn(
 ): TrashObstacle | undefined {
   if (trash === undefined || trash.type === 'unknown')
     return { reason: 'Unknown', message: `${name} does not respond` };
-  if (trash.type === 'earlier-release')
-    return { reason: 'NoTrash', message: `${name} runs a release that has no trash` };
   return trash.fullProvisioners.includes(provisioner)
     ? { reason: 'DiskFull', message: `the disk of ${name} is nearly full` }
     : undefined;

@@ -2,23 +2,15 @@
 
 import { z } from 'zod';
 import { randomUuid } from '../../../runtime/index.ts';
-import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
+import type { ExtraResource } from '../../api/extra-resources.ts';
 import { provisionedVolume } from '../../node/storage/local/local-provisioning.ts';
 import { spreadOf } from '../../objects/federation/charter.ts';
 import { zonesWithVolume } from '../../objects/federation/claim-zones.ts';
-import { memberOfNode } from '../../objects/node-member.ts';
-import { REPLICATED_PROVISIONER } from '../../objects/storage/replicated-volumes.ts';
 import { undeletedVolumeName, VOLUME_UNDELETIONS } from '../../objects/storage/volume-trash.ts';
 import { apiVersion, refuse, reply } from '../extra-replies.ts';
 import { parseSpec } from '../zone-settings.ts';
 import { planUndeletion } from './undelete-request.ts';
-import {
-  findCopy,
-  isBeforeTrash,
-  isOwnAdministrator,
-  mayCreateClaims,
-  type TrashDependencies,
-} from './trash-access.ts';
+import { findCopy, mayCreateClaims, type TrashDependencies } from './trash-access.ts';
 
 const BARRIER_TIMEOUT_MS = 5_000;
 
@@ -40,7 +32,7 @@ const undeletionSpec = z.object({
 });
 
 export function volumeUndeletions(deps: TrashDependencies): ExtraResource {
-  const { store, objects, mesh, clock, random } = deps;
+  const { store, objects, clock, random } = deps;
   const { view } = objects;
   const kind = 'VolumeUndeletion';
   const show = (namespace: string, name: string, status: VolumeUndeletion['status']) =>
@@ -56,15 +48,6 @@ export function volumeUndeletions(deps: TrashDependencies): ExtraResource {
     const { namespace, query } = request;
     const { claim } = spec.value;
     const { entry } = found.value;
-    // The controller of replicated volumes may run on any peer, and an earlier one would delete the new volume.
-    const outdated = view
-      .list('Node')
-      .find(({ metadata }) => isBeforeTrash(memberOfNode(view, mesh, metadata.name)?.facts));
-    if (entry.provisioner === REPLICATED_PROVISIONER && outdated !== undefined)
-      return refuse(
-        'invalid',
-        `${outdated.metadata.name} runs a release that cannot undelete replicated volumes: upgrade all machines first`,
-      );
     const planned = planUndeletion(view, store.view, { ...found.value, namespace, claim });
     if (!planned.ok) return planned;
     if (planned.value !== undefined && !query.has('dryRun')) {
@@ -72,7 +55,7 @@ export function volumeUndeletions(deps: TrashDependencies): ExtraResource {
       const object = provisionedVolume(planned.value, stamp);
       if ('refusal' in object) return refuse('invalid', object.refusal);
       const write = { type: 'create', kind: 'PersistentVolume', object } as const;
-      const written = await objects.write([write], undefined, creatingVolume(request));
+      const written = await objects.write([write], undefined, request.behalf);
       // A second request may have created the volume meanwhile.
       if (!written.ok && written.error.code !== 'already-exists') return written;
     }
@@ -103,12 +86,4 @@ export function volumeUndeletions(deps: TrashDependencies): ExtraResource {
       return show(namespace, name, { volume: claim.spec?.volumeName, zones });
     },
   };
-}
-
-/** A leader of an earlier release does not know that an undeletion creates a volume, but lets an administrator do so. */
-function creatingVolume(request: ExtraRequest): ExtraRequest['behalf'] {
-  const { behalf } = request;
-  if (behalf.type !== 'user' || !isOwnAdministrator(request)) return behalf;
-  const action = { ...behalf.action, group: '', resource: 'persistentvolumes', namespace: '' };
-  return { ...behalf, action };
 }

@@ -1,7 +1,6 @@
 // The API resources of maintenance: the upload of a release, the rolling upgrade, and reboots.
 
 import { z } from 'zod';
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import {
   failed,
   randomHex,
@@ -80,18 +79,13 @@ export interface RebootObject {
 }
 
 /** Undefined if the user may start maintenance. */
-function refusalFor({ store, isAdministrator }: MaintenanceDependencies, { user }: ExtraRequest) {
+function refusalFor({ isAdministrator }: MaintenanceDependencies, { user }: ExtraRequest) {
   if (!isAdministrator(user))
     return refuse(
       'forbidden',
       `only a cluster administrator may upgrade or reboot machines, and ${user.name} is none`,
     );
-  return hasLevelFeature(store.view, 'maintenance')
-    ? undefined
-    : refuse(
-        'invalid',
-        'peers of an earlier release cannot upgrade or reboot themselves: upgrade them over SSH, and run `skein upgrade finish`',
-      );
+  return undefined;
 }
 
 const conflict = (message: string): Result<never> => failed(new SkeinError('conflict', message));

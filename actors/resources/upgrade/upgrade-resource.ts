@@ -2,13 +2,21 @@
 // upgrade.
 
 import { failed, SkeinError, type Result } from '../../../runtime/index.ts';
-import { levelOf, LEVELS, NEWEST_LEVEL, type Store } from '../../../consensus/index.ts';
+import {
+  levelOf,
+  LEVELS,
+  NEWEST_LEVEL,
+  type Store,
+  type StoreView,
+} from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import type { ExtraReply, ExtraResource } from '../../api/extra-resources.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { PeerRecord } from '../../zone/pki/records.ts';
 import { supportedLevel } from '../../objects/supported-level.ts';
+import { pendingMigrations } from '../../objects/upgrade/migration.ts';
+import { MIGRATIONS } from './migrations.ts';
 import { finishing, missingFor, type UpgradingPeer } from './upgrade.ts';
 import { apiVersion, reply, type BuiltBy } from '../extra-replies.ts';
 
@@ -21,7 +29,8 @@ export interface UpgradeDependencies {
   readonly members: () => readonly PeerRecord[];
 }
 
-function upgradeObject(level: number, peers: readonly UpgradingPeer[]) {
+function upgradeObject(view: StoreView, peers: readonly UpgradingPeer[]) {
+  const level = levelOf(view);
   const missing = missingFor(NEWEST_LEVEL, peers);
   return {
     kind: 'Upgrade',
@@ -34,6 +43,8 @@ function upgradeObject(level: number, peers: readonly UpgradingPeer[]) {
       peers,
       /** The features that finishing the upgrade enables. */
       brings: LEVELS.slice(level).flatMap<string>(({ brings }) => Object.values(brings)),
+      /** The conversions of stored data that have not completed. They run once the level is raised. */
+      migrations: pendingMigrations(view, MIGRATIONS).map(({ description }) => description),
       /** The steps that are still required before the upgrade can be finished. */
       ...(level < NEWEST_LEVEL && missing !== undefined && { missing }),
     },
@@ -49,8 +60,7 @@ export function upgrades({ store, mesh, members }: UpgradeDependencies): ExtraRe
       const level = supportedLevel(facts);
       return { name, version: facts.version, level, isAlive: status === 'alive' };
     });
-  const show = (): Promise<Result<ExtraReply>> =>
-    reply(upgradeObject(levelOf(store.view), peers()));
+  const show = (): Promise<Result<ExtraReply>> => reply(upgradeObject(store.view, peers()));
   const finish = async (behalf: Behalf): Promise<Result<ExtraReply>> => {
     const current = await store.barrier(BARRIER_MS);
     if (!current.ok) return current;

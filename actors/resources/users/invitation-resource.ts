@@ -1,7 +1,6 @@
 // Invitations as an API resource: they create a user, replace or add a role, and make a single-use link.
 
 import { z } from 'zod';
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ExtraReply, ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import type { User } from '../../api/request/api-request.ts';
@@ -89,9 +88,6 @@ function roleFor({ objects }: UserDependencies, { role, namespace }: Grant): Res
     : ok({ role, namespace, namespaceUid });
 }
 
-const linkBy = ({ store, authorization }: UserDependencies, inviter: User): Plan['link'] =>
-  hasLevelFeature(store.view, 'added-roles') ? { linkedBy: linkerOf(authorization, inviter) } : {};
-
 /** A new role starts a new record, so no earlier login gains by it. */
 function planInvitation(
   ports: UserDependencies,
@@ -115,7 +111,7 @@ function planInvitation(
     return forbidden(
       `the name ${name} is taken: choose another, or give that user a further role with --add`,
     );
-  const link = linkBy(ports, inviter);
+  const link = { linkedBy: linkerOf(authorization, inviter) };
   if (role === undefined && (!present!.isFederated || mayFederate(authorization, inviter)))
     return ok({ record: present!, link });
   if (grants.length > 1)
@@ -142,13 +138,9 @@ function planAddition(
   { name, ...grant }: Grant & { readonly name: string },
   present: UserRecord,
 ): Result<Plan> {
-  const { authorization, objects, store } = ports;
+  const { authorization, objects } = ports;
   const why = whyNotGrant(authorization, inviter, grant);
   if (why !== undefined) return forbidden(why);
-  if (!hasLevelFeature(store.view, 'added-roles'))
-    return invalid(
-      'peers of an earlier release know one role per user: finish the upgrade first, with `skein upgrade finish`',
-    );
   if (present.isFederated && !mayFederate(authorization, inviter))
     return forbidden(
       `the roles of ${name} hold in other zones, where ${inviter.name} may not grant rights`,
@@ -169,7 +161,7 @@ function planAddition(
   const mayLink =
     mayRemove(authorization, inviter, record) &&
     whyNotInvite(authorization, objects, inviter, { name, grants: rolesOf(record) }) === undefined;
-  return ok({ record, link: mayLink ? linkBy(ports, inviter) : undefined });
+  return ok({ record, link: mayLink ? { linkedBy: linkerOf(authorization, inviter) } : undefined });
 }
 
 const countLogins = (logins: readonly Login[]): number =>

@@ -9,7 +9,6 @@ import { mayManage, mayRemove } from '../../api/users/inviter-rights.ts';
 import { describeCertificate, loginOf, zoneOfUser } from '../../objects/users/credentials.ts';
 import type { Grant } from '../../objects/users/grants.ts';
 import { lineageOf, rolesOf, rolesOfLogin, withoutRoles } from '../../objects/users/user-roles.ts';
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import {
   LOGIN_IDLE_MS,
   newLoginToken,
@@ -54,8 +53,7 @@ export interface CurrentLogin extends ZoneDirectory {
 
 export interface LoginStatus extends Grant {
   readonly user: string;
-  /** Absent at peers of release 0.3.0. */
-  readonly roles?: readonly Grant[];
+  readonly roles: readonly Grant[];
   readonly token?: string;
   readonly peers: readonly { readonly name: string; readonly server: string }[];
   readonly zones: readonly {
@@ -106,13 +104,12 @@ async function signIn(ports: UserDependencies, request: ExtraRequest): Reply {
   if (hash === undefined) return refuse('invalid', 'spec.certificate is not a certificate in PEM');
   const createdAtMs = ports.clock.wallMs();
   const type = certificate === undefined ? 'browser' : 'terminal';
-  const hasPeers = type === 'browser' && hasLevelFeature(ports.store.view, 'login-peers');
   const fresh: Login = {
     type,
     hash,
     createdAtMs,
     expiresAtMs: createdAtMs + LOGIN_IDLE_MS,
-    ...(hasPeers && { peers: [ports.self] }),
+    ...(type === 'browser' && { peers: [ports.self] }),
   };
   let login = fresh;
   const written = await changeRecord<UserRecord>(ports.store, userRecords.at(name), (present) => {
@@ -232,7 +229,7 @@ async function listUsers(
   return reply({ kind: 'UserList', apiVersion, metadata: {}, items });
 }
 
-/** `NAME:NAMESPACE` names one role. A peer of an earlier release would ignore a parameter, and remove the user. */
+/** `NAME:NAMESPACE` names one role. */
 async function removeUser(
   ports: UserDependencies,
   { user, name: target, behalf }: ExtraRequest,

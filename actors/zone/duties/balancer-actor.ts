@@ -3,7 +3,7 @@
 // A duty moves only after the leader and its next holder have been stable for some time, and only away from the leader or
 // to a peer with clearly fewer duties. A balanced zone therefore writes nothing.
 
-import { hasLevelFeature, prefixEnd } from '../../../consensus/index.ts';
+import { prefixEnd } from '../../../consensus/index.ts';
 import {
   untilSharedWakeup,
   type Actor,
@@ -61,7 +61,7 @@ function check(state: BalancerState, ctx: Context<BalancerMessage>): BalancerSta
   const sinceMs = new Map(candidates.map((peer) => [peer, known?.get(peer) ?? nowMs]));
   const offered = new Map([...state.offered].filter(([, to]) => sinceMs.get(to)! < nowMs));
   const next = { args, leader, sinceMs, offered };
-  if (leader === undefined || !hasLevelFeature(args.store.view, 'duty-spreading')) return next;
+  if (leader === undefined) return next;
   const holders = holdersIn(args);
   const { moving } = state;
   const isMoving =

@@ -10,7 +10,7 @@
 //
 // When the lag of the zone changes, a holder moves its lock to a lease with another term, and renews both meanwhile.
 
-import { absentKey, hasLevelFeature, watchKey } from '../../../consensus/index.ts';
+import { absentKey, watchKey } from '../../../consensus/index.ts';
 import type { Compare, Lease, Store, Transaction } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import {
@@ -202,9 +202,7 @@ function finishMove(state: DutyState, lockLease: number, ctx: DutyContext): Duty
 function checkFreeLock(state: DutyState, ctx: DutyContext): DutyState {
   const { definition, mesh, store } = state.args;
   if (definition.need?.exists() === false) return state;
-  // Peers of release 0.2.0 rank the leader like any other, and all peers must agree on the order.
-  const isSpread = definition.isMovable === true && hasLevelFeature(store.view, 'duty-spreading');
-  const leader = isSpread ? store.status().leader : undefined;
+  const leader = definition.isMovable === true ? store.status().leader : undefined;
   const rank = leaderLastOrder(definition.name, dutyCandidates(state.args), leader).indexOf(
     mesh.self,
   );
@@ -291,10 +289,7 @@ function renew(before: DutyState, leaseId: number, ctx: DutyContext): DutyState 
   );
   const state = withCurrentTerm(before, ctx);
   const isChangeDue = leases.length === 1 && !isGranting && lease.ttlMs !== state.term.ttlMs;
-  // A leader of release 0.2.0 refuses to move a lock to another lease. In that case the new term applies from the next
-  // acquisition.
-  const mayChange = isChangeDue && hasLevelFeature(args.store.view, 'duty-lease-change');
-  return mayChange ? requestLease(state, ctx) : state;
+  return isChangeDue ? requestLease(state, ctx) : state;
 }
 
 function renewed(

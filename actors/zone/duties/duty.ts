@@ -1,7 +1,7 @@
 // Duties, the singletons of a zone: their type, and their lock in the log, which guards the holder's writes.
 
 import { z } from 'zod';
-import type { Compare, KeyValue, LevelFeature, StoreView } from '../../../consensus/index.ts';
+import type { Compare, KeyValue, StoreView } from '../../../consensus/index.ts';
 import { defineRecords, prefixEnd } from '../../../consensus/index.ts';
 import {
   spawnLoop,
@@ -76,8 +76,6 @@ export interface DutyDefinition {
    * No peer takes the duty before it is needed, so until then it costs nothing. By default, a duty is always needed.
    */
   readonly need?: DutyNeed;
-  /** No peer takes the duty before the zone's format level has this feature. Default: `new-duties`. */
-  readonly levelFeature?: LevelFeature;
   /** The work keeps no state that matters, so the duty may be moved to spread the load. */
   readonly isMovable?: true;
   /** A witness may take the duty, because a zone may have only witnesses. */

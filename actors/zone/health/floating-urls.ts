@@ -1,6 +1,5 @@
 // Explains a URL of a published port at an address that no Node lists, such as a floating address. Pure.
 
-import { hasLevelFeature } from '../../../consensus/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import type { Remedy } from '../../objects/health/finding.ts';
 import { furtherAddressesOf } from '../../objects/routing/further-addresses.ts';
@@ -17,11 +16,6 @@ type Seen = Pick<Observations, 'view' | 'records'>;
 const PUBLISH: Remedy = {
   text: 'As a cluster administrator, publish all node ports, load balancer ports and host ports at all addresses',
   command: 'skein network set --publish-on all',
-};
-
-const FINISH_AND_PUBLISH: Remedy = {
-  text: `${PUBLISH.text}. That needs a finished upgrade, which cannot be rolled back`,
-  command: `skein upgrade finish && ${PUBLISH.command}`,
 };
 
 /** The Nodes whose machines have this address beside those that they list. */
@@ -58,6 +52,6 @@ export function publishingLimit(
       holder === undefined
         ? `${setting}, and not at ${further.join(', ')}, where a provider may deliver packets for ${address}`
         : `${address} is a further address of ${holder.metadata.name}, but ${setting}`,
-    remedies: [hasLevelFeature(seen.records, 'floating-addresses') ? PUBLISH : FINISH_AND_PUBLISH],
+    remedies: [PUBLISH],
   };
 }

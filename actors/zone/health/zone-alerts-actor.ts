@@ -139,7 +139,6 @@ function zoneAlertsLoop(args: ZoneAlertArguments): LoopDefinition {
 export const zoneAlertsDuty = (deps: ZoneAlertDependencies, need: DutyNeed): DutyDefinition => ({
   name: ZONE_ALERTS_DUTY,
   writes: {},
-  levelFeature: 'zone-reports',
   need,
   spawn: loopWork(ZONE_ALERTS_DUTY, (lock) => zoneAlertsLoop({ ...deps, lock })),
 });

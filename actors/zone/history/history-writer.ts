@@ -1,6 +1,6 @@
 // Appends the writes that this peer's API has served to the change histories of their namespaces, in batches.
 
-import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
+import type { Store } from '../../../consensus/index.ts';
 import { mapConcurrently, spawnLoop, type Clock, type Spawn } from '../../../runtime/index.ts';
 import {
   CHANGES_LIMIT,
@@ -72,7 +72,7 @@ export function startHistoryWriter(
   });
 
   return (write) => {
-    if (pendingCount >= PENDING_LIMIT || !hasLevelFeature(store.view, 'change-history')) return;
+    if (pendingCount >= PENDING_LIMIT) return;
     const { namespace = '', name = '' } = write.after.metadata ?? {};
     if (pending.size === 0) loop.debounce(BATCH_MS);
     // The deletion of a namespace also starts a flush of its own history, which removes that.

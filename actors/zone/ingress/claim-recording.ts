@@ -1,6 +1,6 @@
 // Plans the writes that record which object claimed each host, path and certificate first. Pure.
 
-import { hasLevelFeature, unchangedKey, type StoreView } from '../../../consensus/index.ts';
+import { unchangedKey, type StoreView } from '../../../consensus/index.ts';
 import {
   CLAIMS_END,
   CLAIMS_KEY,
@@ -27,7 +27,6 @@ const RECORDS_LIMIT = 100;
 const BYTES_LIMIT = 1 << 20;
 
 export function planClaims({ tickets, usage }: RouteTable, records: StoreView): Plan {
-  if (!hasLevelFeature(records, 'host-claims')) return NO_PLAN;
   const wanted = new Map<string, string | undefined>();
   for (const { key } of records.range(claimsKeyOf(''), CLAIMS_END).kvs) wanted.set(key, undefined);
   for (const [namespace, own] of tickets) {

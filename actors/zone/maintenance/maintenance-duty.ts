@@ -52,6 +52,7 @@ export interface MaintenanceSources {
   readonly surveySupply: (pods: readonly Stored<'Pod'>[]) => Promise<SupplyOf>;
   /** The id of the present member with this name. */
   readonly peerNamed: (name: string) => string | undefined;
+  readonly mayEvict: (user: Maintenance['user'], pod: Stored<'Pod'>) => boolean;
   /** Calls this peer's API as the user. */
   readonly callAs: (user: Maintenance['user']) => CallApi;
 }
@@ -66,7 +67,7 @@ function createHost(
 ): MaintenanceHost & {
   readonly write: (success: readonly Operation[]) => Promise<Result<unknown>>;
 } {
-  const { store, objects, tryPlacement, peerNamed, callAs } = sources;
+  const { store, objects, tryPlacement, peerNamed, callAs, mayEvict } = sources;
   const records = store.view;
   const commit = (
     writes: readonly ObjectWrite[],
@@ -137,7 +138,8 @@ function createHost(
         ...api,
         ...images,
         ...viewFacts(objects.view),
-        surge: 'mark',
+        // A mark is written with the rights of the duty, and evictions with those of the user.
+        mayMark: (pod) => maintenance.spec.type === 'leave' || mayEvict(maintenance.user, pod),
         unplaceable: (pods) =>
           tryPlacement({ pods }).flatMap(({ pod, node }) => (node === undefined ? pod : [])),
         otherWork: otherWork(records, maintenance),
@@ -181,8 +183,6 @@ function createHost(
           );
           return resultOf(await commit([{ type: 'update', kind: 'Pod', object }]));
         }
-        case 'restart':
-          return { type: 'ok' };
         case 'leave':
           return requestDeparture(maintenance, action.machine);
         default: {
@@ -244,7 +244,6 @@ function maintenanceLoop(sources: MaintenanceSources, lock: DutyLock): LoopDefin
 export const maintenanceDuty = (sources: MaintenanceSources): DutyDefinition => ({
   name: MAINTENANCE_DUTY,
   writes: { Node: ['update'], Pod: ['update-metadata'] },
-  levelFeature: 'maintenance-records',
   isForWitnesses: true,
   need: {
     exists: () => maintenanceRecords.list(sources.store.view).size > 0,

@@ -1,7 +1,7 @@
 // Tokens of ServiceAccounts: JSON Web Tokens signed with one of the cluster's keys (RFC 7519).
 //
 //   ES256   the P-256 key of the API's certificate authority, which all common programs can verify
-//   EdDSA   the Ed25519 key of memberships (RFC 8037), with which peers of the first release sign and verify
+//   EdDSA   the Ed25519 key of memberships (RFC 8037), only verified: tokens from format level 1 have it
 
 import { ACCOUNT_ISSUER, keyIdOf } from '../../objects/pki/account-claims.ts';
 import type { AccountAlgorithm, AccountClaims } from '../../objects/pki/account-claims.ts';
@@ -32,13 +32,8 @@ const LENGTH_LIMIT = 8_192;
  * The signed bytes begin with the header's text, which separates these signatures from all others that the authority
  * makes.
  */
-export function issueAccountToken(
-  claims: AccountClaims,
-  sign: Sign,
-  algorithm: AccountAlgorithm = 'EdDSA',
-  generation = 0,
-): string {
-  const signed = `${headerOf(algorithm, generation)}.${Buffer.from(JSON.stringify(claims)).toString('base64url')}`;
+export function issueAccountToken(claims: AccountClaims, sign: Sign, generation = 0): string {
+  const signed = `${headerOf('ES256', generation)}.${Buffer.from(JSON.stringify(claims)).toString('base64url')}`;
   return `${signed}.${Buffer.from(sign(Buffer.from(signed))).toString('base64url')}`;
 }
 

@@ -4,7 +4,7 @@ import { issueCertificate, signEd25519 } from '../../../mesh/index.ts';
 import type { JoinRequest, PeerId } from '../../../mesh/index.ts';
 import type { Clock, Random, Result } from '../../../runtime/index.ts';
 import { failed, ok, randomHex, SkeinError } from '../../../runtime/index.ts';
-import type { AccountAlgorithm, AccountClaims } from '../../objects/pki/account-claims.ts';
+import type { AccountClaims } from '../../objects/pki/account-claims.ts';
 import { issueAccountToken } from './account-token.ts';
 import type { AuthorityKeys } from './certificate-authority.ts';
 import { issueBearerToken, type BearerClaims } from './bearer-token.ts';
@@ -63,11 +63,7 @@ export interface Issuer {
   /** Signs a bearer token for the API. */
   readonly bearer: (authority: AuthorityKeys, claims: BearerClaims) => string;
   /** Signs a token for a ServiceAccount. */
-  readonly account: (
-    authority: AuthorityKeys,
-    claims: AccountClaims,
-    algorithm: AccountAlgorithm,
-  ) => string;
+  readonly account: (authority: AuthorityKeys, claims: AccountClaims) => string;
   /** Signs a client certificate. It is valid for `lifeMs` if that is shorter than the default. */
   readonly client: (
     authority: AuthorityKeys,
@@ -93,12 +89,9 @@ export function createIssuer(
     },
     bearer: (authority, claims) =>
       issueBearerToken(claims, (bytes) => signEd25519(authority.membershipSeed, bytes)),
-    account: (authority, claims, algorithm) => {
-      const sign = (bytes: Uint8Array): Uint8Array =>
-        algorithm === 'ES256'
-          ? signEs256(authority.api, bytes)
-          : signEd25519(authority.membershipSeed, bytes);
-      return issueAccountToken(claims, sign, algorithm, generationOf(authority.api.certificate));
+    account: (authority, claims) => {
+      const sign = (bytes: Uint8Array): Uint8Array => signEs256(authority.api, bytes);
+      return issueAccountToken(claims, sign, generationOf(authority.api.certificate));
     },
     serving: (authority, { name, addresses, servingRequest }, apiAddress) => {
       const hosts = addresses.map((address) =>

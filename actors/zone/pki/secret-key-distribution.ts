@@ -7,13 +7,7 @@
 // No key is ever discarded: its Secrets can be decrypted as long as any peer that stores it can be found.
 
 import type { Compare, KeyValue, Operation, Store } from '../../../consensus/index.ts';
-import {
-  atRevision,
-  hasLevelFeature,
-  levelKey,
-  unchangedKey,
-  watchKey,
-} from '../../../consensus/index.ts';
+import { atRevision, unchangedKey } from '../../../consensus/index.ts';
 import { unseal, type PeerId, type SealingKey } from '../../../mesh/index.ts';
 import { failed, ok, randomHex, spawnLoop, wait } from '../../../runtime/index.ts';
 import type {
@@ -121,12 +115,12 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
 
   const newest: SecretKeys['newest'] = async () => {
     const untilMs = clock.monotonicMs() + FIRST_KEY_TIMEOUT_MS;
-    while (newestKeyRecord.read(view) === undefined && hasLevelFeature(view, 'sealed-secrets')) {
+    let record = newestKeyRecord.read(view);
+    while (record === undefined) {
       if (isStopped || clock.monotonicMs() > untilMs) return failed(closed());
       await wait(clock, RETRY_MS / 10);
+      record = newestKeyRecord.read(view);
     }
-    const record = newestKeyRecord.read(view);
-    if (record === undefined) return ok('plain');
     if (find(record.id) === undefined) await learn();
     const key = find(record.id);
     return key === undefined ? failed(closed()) : ok(key);
@@ -220,7 +214,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
   const check = async (): Promise<number> => {
     if (!hasAll(newestKeyRecord.read(view))) await learn();
     const pauseMs = hasAll(newestKeyRecord.read(view)) ? IDLE_INTERVAL_MS : RETRY_MS;
-    const isLeading = store.status().role === 'leader' && hasLevelFeature(view, 'sealed-secrets');
+    const isLeading = store.status().role === 'leader';
     return isLeading ? Math.min(pauseMs, await lead()) : pauseMs;
   };
 
@@ -232,11 +226,7 @@ export function createSecretKeyring(options: SecretKeyringOptions): SecretKeyrin
     begin: (asked, spawn) => {
       ask = asked;
       loop = spawnLoop(spawn, 'secret-keys', {
-        watch: ({ wake }) => [
-          store.onStatus(wake),
-          newestKeyRecord.watch(store, wake),
-          watchKey(store, levelKey, wake),
-        ],
+        watch: ({ wake }) => [store.onStatus(wake), newestKeyRecord.watch(store, wake)],
         step: check,
       });
     },

@@ -7,7 +7,7 @@ import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { SecretKey } from '../../objects/store/sealing/secret-cipher.ts';
 import { PRIVATE_CLAIMS } from '../../objects/pki/account-claims.ts';
 import { isForSecret } from '../../objects/pki/token-secret.ts';
-import type { AccountAlgorithm, AccountClaims } from '../../objects/pki/account-claims.ts';
+import type { AccountClaims } from '../../objects/pki/account-claims.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import type { AuthorityKeys } from './certificate-authority.ts';
 import type { BearerClaims } from './bearer-token.ts';
@@ -33,11 +33,6 @@ export interface SignerOptions {
   readonly secretKeys?: () => readonly SecretKey[];
   /** The keys that sign for users now, while this peer holds them. */
   readonly authority: () => AuthorityKeys | undefined;
-  /**
-   * The algorithm for account tokens, which all peers must be able to verify. Default: EdDSA, which the oldest ones
-   * know.
-   */
-  readonly accountAlgorithm?: () => AccountAlgorithm;
   /** Whether the owner of this bearer token may have tokens made for the account. */
   readonly mayMakeTokens: (proof: string, claims: AccountClaims) => Promise<boolean>;
 }
@@ -145,7 +140,7 @@ export function createSigner(options: SignerOptions): Signer {
         (await holdsSoon(isOwn)) ||
         (proof !== undefined && (await options.mayMakeTokens(proof, claims)));
       if (!isAllowed) return failed(notForUsers(memberOf(requester)?.name ?? requester));
-      return ok(issuer.account(held, claims, options.accountAlgorithm?.() ?? 'EdDSA'));
+      return ok(issuer.account(held, claims));
     },
     client: async (requester, request, subject, lifetimeMs) => {
       const held = authority();

@@ -22,7 +22,7 @@ import { disruptionController } from './disruption/disruption-controller.ts';
 import { apiEndpointsController } from './endpoints/api-endpoints-controller.ts';
 import { coreEndpointsController } from './endpoints/core-endpoints-controller.ts';
 import { dnsServiceController } from './endpoints/dns-service-controller.ts';
-import { endpointsController, type IsNameKnown } from './endpoints/endpoints-controller.ts';
+import { endpointsController } from './endpoints/endpoints-controller.ts';
 import { mirroringController } from './endpoints/mirroring-controller.ts';
 import { flowSchemaController } from './flow/flow-schema-controller.ts';
 import { eventCollector } from './garbage-collection/event-collector.ts';
@@ -45,15 +45,14 @@ import { statefulSetController } from './stateful-set/stateful-set-controller.ts
 import { maxStoreBytes, type Store } from '../../../consensus/index.ts';
 
 /**
- * The definitions of all duties, for which every peer competes. `apiAuthority` is a PEM certificate. For `isNameKnown`
- * see endpoints-controller.ts. `isBareApi` is true at a peer that stands in for an API server alone.
+ * The definitions of all duties, for which every peer competes. `apiAuthority` is a PEM certificate.
+ * `isBareApi` is true at a peer that stands in for an API server alone.
  */
 export function replicationDuties(
   store: Pick<Store, 'view' | 'watch'>,
   objects: Objects,
   usage: UsageCollection,
   apiAuthority: () => string | undefined,
-  isNameKnown: IsNameKnown = () => true,
   metrics: MetricSourceDependencies = {},
   isBareApi = false,
   stateLimitBytes = maxStoreBytes,
@@ -69,10 +68,10 @@ export function replicationDuties(
     podClaimController,
     claimReleaseController,
     disruptionController(store),
-    endpointsController(isNameKnown),
+    endpointsController,
     coreEndpointsController,
     mirroringController,
-    apiEndpointsController(store.view, isNameKnown, isBareApi),
+    apiEndpointsController(store.view, isBareApi),
     flowSchemaController,
     policyController,
     idleFieldNotes,
@@ -88,11 +87,10 @@ export function replicationDuties(
     rootCaPublisher(apiAuthority),
     extensionAccess(apiAuthority),
     quotaController(createQuotaCounts(objects.view)),
+    dnsServiceController(store.view),
   ];
   return [
     ...controllers.map((controller) => controllerDuty(controller, objects)),
-    // A peer of release 0.2.0 would route the DNS address like any Service, and so refuse all queries.
-    { ...controllerDuty(dnsServiceController(store.view), objects), levelFeature: 'cluster-dns' },
     temporaryCollectorDuty(objects),
     autoscalerDuty(objects, usage, store.view, metrics),
   ];

@@ -1,6 +1,6 @@
 // Builds the scheduler's view of the zone. Objects that did not change since the last view are not processed again.
 
-import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
+import type { StoreView } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { allocationKey } from '../../objects/scheduling/allocation.ts';
 import { peerOfNode } from '../../objects/node-member.ts';
@@ -107,7 +107,7 @@ export function createClusterReader(
         podsOfJob: (uid) => objects.listOwnedBy('Pod', uid),
         healthyOf: (budget) => healthyPodsOf(objects, budget),
         nominated: sources.nominated(),
-        allowsPreemption: hasLevelFeature(records, 'preemption'),
+        allowsPreemption: true,
         nowMs,
       };
     },

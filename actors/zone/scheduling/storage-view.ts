@@ -2,7 +2,7 @@
 
 import type { StoreView } from '../../../consensus/index.ts';
 import { localCapacityBytes, promisedStorage } from '../../objects/storage/local-storage.ts';
-import { withLateWriterMark } from '../../objects/pod-admission/volume-writer.ts';
+import { withWriterMark } from '../../objects/pod-admission/volume-writer.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { zoneRefusal } from '../../objects/federation/claim-zones.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -45,7 +45,7 @@ export function storageView(
       if (!refusals.has(uid)) refusals.set(uid, records && zoneRefusal(objects, records, claim));
       return refusals.get(uid);
     },
-    withWriterMark: (pod) => (records ? withLateWriterMark(objects, records, pod) : pod),
+    withWriterMark: (pod) => withWriterMark(pod, { view: objects }),
     volume: (name) => objects.get('PersistentVolume', '', name),
     volumes: () => objects.list('PersistentVolume'),
     storageClass: (name) => objects.get('StorageClass', '', name),

@@ -35,7 +35,6 @@ const hasReported = (node: KubernetesObject | undefined): boolean =>
 
 export const geoClassDuty = (records: StoreView, objects: Objects): DutyDefinition => ({
   ...controllerDuty(bootstrapController(geoClassBootstrap, records), objects),
-  levelFeature: 'geo-volumes',
   need: {
     exists: () =>
       records.get(geoClassBootstrap.key) === undefined &&

@@ -139,7 +139,6 @@ const rolloutLoop = (sources: RolloutSources, lock: DutyLock): LoopDefinition =>
 export const rolloutDuty = (sources: RolloutSources): DutyDefinition => ({
   name: DUTY,
   writes: {},
-  levelFeature: 'maintenance',
   isForWitnesses: true,
   need: {
     exists: () => planRecord.read(sources.store.view) !== undefined,

@@ -4,12 +4,7 @@
 //                                       B writes the difference, unless another of its peers has written meanwhile
 
 import { z } from 'zod';
-import {
-  atRevision,
-  hasLevelFeature,
-  levelWith,
-  type Operation,
-} from '../../../consensus/index.ts';
+import { atRevision, levelWith, type Operation } from '../../../consensus/index.ts';
 import { respondToZone, type FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { BARRIER_TIMEOUT_MS, renewLogin } from '../../objects/users/record-changes.ts';
@@ -101,7 +96,6 @@ async function writeMirror(
 /** Resolves with whether this zone has the other zone's current records now. */
 export async function pullUsers(ports: UserMirrorDependencies, zone: string): Promise<boolean> {
   const { store } = ports;
-  if (!hasLevelFeature(store.view, 'users')) return false;
   for (let attempt = 0; attempt < ATTEMPTS_LIMIT; attempt++) {
     if (!(await store.barrier(BARRIER_TIMEOUT_MS)).ok) return false;
     const { value: known = '', modRevision: basis = 0 } = store.view.get(digestKey(zone)) ?? {};

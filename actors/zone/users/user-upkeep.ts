@@ -1,12 +1,7 @@
 // The leader's upkeep of users: lists signed certificates, deletes obsolete records, and keeps other zones current.
 
 import { X509Certificate } from 'node:crypto';
-import {
-  hasLevelFeature,
-  unchangedKey,
-  watchPrefix,
-  type Store,
-} from '../../../consensus/index.ts';
+import { unchangedKey, watchPrefix, type Store } from '../../../consensus/index.ts';
 import type { FederationLinks } from '../../../mesh/index.ts';
 import { spawnLoop, type Logger, type Spawn } from '../../../runtime/index.ts';
 import type { ObjectView } from '../../objects/objects.ts';
@@ -152,8 +147,7 @@ async function synchronize(ports: UpkeepDependencies): Promise<number | undefine
 /** Returns a function that stops the upkeep. */
 export function keepUsers(ports: UpkeepDependencies, spawn: Spawn): () => void {
   const { store, objects, federation } = ports;
-  const isDue = (): boolean =>
-    store.status().role === 'leader' && hasLevelFeature(store.view, 'users');
+  const isDue = (): boolean => store.status().role === 'leader';
   const watchUsers = (wake: () => void): readonly (() => void)[] => [
     store.onStatus(wake),
     federation.onZones(wake),

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import type { Command } from '../../shell/command.ts';
-import { asFailure, EXIT, wrongUsage } from '../../shell/failure.ts';
+import { unlessUnavailable, EXIT, wrongUsage } from '../../shell/failure.ts';
 import { outputFormat, formatSkeinObjects } from '../../output/object-output.ts';
 import { cellText, formatTable } from '../../output/table.ts';
 import { credentialListing, listFlags, printList, tableOf } from '../list-flags.ts';
@@ -52,11 +52,8 @@ export const tokenListCommand: Command = {
     const items = await client.api.joinTokens.list();
     if (format === 'table' || format === 'wide') {
       terminal.out(formatTable([HEADER, ...items.map(row)]));
-      // An earlier release lists no API tokens, and a role may cover only join tokens.
-      const others = await API_TOKENS.list(client.api).catch((error: unknown) => {
-        if ([403, 404, 405].includes(asFailure(error).status?.code ?? 0)) return [];
-        throw error;
-      });
+      // A role may cover only join tokens.
+      const others = (await unlessUnavailable(API_TOKENS.list(client.api))) ?? [];
       if (others.length > 0) terminal.out(`\n${tableOf(API_TOKENS, others)}`);
     } else terminal.out(formatSkeinObjects('jointoken', items, format));
     return EXIT.done;

@@ -55,7 +55,6 @@ async function printLink(
     `This link signs in ${spec.user}, with ${rolesText(status.roles ?? [spec])}. It works once, until ${status.expiresAt}.\n` +
       'Open it in a browser, or give it to `skein login`.\n',
   );
-  // A peer of release 0.3.0 gives no reason.
   const reason = pinsIn(link) === undefined ? status.certificateWarning : 'ClusterAuthority';
   const warning = CERTIFICATE_WARNINGS[reason ?? ''];
   if (warning !== undefined) terminal.err(`${warning}\n`);

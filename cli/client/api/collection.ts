@@ -15,14 +15,6 @@ export type Fields<T> = T extends readonly (infer Item)[]
     ? { readonly [Key in keyof T]?: Fields<T[Key]> | null | undefined }
     : T;
 
-/** An object whose status lacks these fields if a peer of an earlier release responds. */
-export type WithNewerStatus<
-  T extends { readonly status: object },
-  Key extends keyof T['status'],
-> = Omit<T, 'status'> & {
-  readonly status: Omit<T['status'], Key> & Partial<Pick<T['status'], Key>>;
-};
-
 export interface ListOf<T> {
   readonly metadata?: { readonly resourceVersion?: string; readonly continue?: string };
   readonly items: readonly T[];

@@ -1,6 +1,6 @@
 // The API resources for peers, diagnoses and alerts.
 
-import { skeinCollection, type SendJson, type WithNewerStatus } from './collection.ts';
+import { skeinCollection, type SendJson } from './collection.ts';
 import type {
   AlertObject,
   AlertRuleObject,
@@ -22,11 +22,9 @@ interface AlertTest {
   readonly spec: { readonly receiver: string };
 }
 
-export type PeerStatusOfAnyRelease = WithNewerStatus<PeerStatus, 'witnesses'>;
-
 export const healthResources = (send: SendJson) => ({
   peers: skeinCollection<PeerObject>(send, 'Peer', 'peers'),
-  peerStatuses: skeinCollection<PeerStatusOfAnyRelease>(send, 'PeerStatus', 'peerstatuses'),
+  peerStatuses: skeinCollection<PeerStatus>(send, 'PeerStatus', 'peerstatuses'),
   diagnoses: skeinCollection<DiagnosisObject>(send, 'Diagnosis', 'diagnoses'),
   probes: skeinCollection<Probe>(send, 'Probe', 'probes'),
   findings: (namespace: string) =>

@@ -1,11 +1,6 @@
 // The API resources for networks, DNS and ingress.
 
-import {
-  createCollection,
-  skeinCollection,
-  type SendJson,
-  type WithNewerStatus,
-} from './collection.ts';
+import { createCollection, skeinCollection, type SendJson } from './collection.ts';
 import type {
   DnsSettingsObject,
   DomainObject,
@@ -25,11 +20,7 @@ export interface ClusterPolicy {
 }
 
 export const networkResources = (send: SendJson) => ({
-  networks: skeinCollection<WithNewerStatus<NetworkObject, 'willGrow' | 'notGiven'>>(
-    send,
-    'Network',
-    'networks',
-  ),
+  networks: skeinCollection<NetworkObject>(send, 'Network', 'networks'),
   dnsSettings: skeinCollection<DnsSettingsObject>(send, 'DNSSettings', 'dnssettings'),
   delegatedDomains: skeinCollection<DomainObject>(send, 'DelegatedDomain', 'delegateddomains'),
   ingressSettings: skeinCollection<IngressSetting>(send, 'IngressSetting', 'ingresssettings'),

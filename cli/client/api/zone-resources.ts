@@ -1,6 +1,6 @@
 // The API resources of the federation.
 
-import { skeinCollection, type SendJson, type WithNewerStatus } from './collection.ts';
+import { skeinCollection, type SendJson } from './collection.ts';
 import type {
   Evacuation,
   FederationRequest,
@@ -17,13 +17,6 @@ interface Named {
   readonly metadata: { readonly name: string };
 }
 
-export type MoveOfAnyRelease = WithNewerStatus<Move, 'withoutData'>;
-
-export type EvacuationOfAnyRelease = WithNewerStatus<
-  Evacuation,
-  'pinned' | 'stops' | 'volumes' | 'keepsMajority'
->;
-
 export const zoneResources = (send: SendJson) => ({
   zones: skeinCollection<ZoneObject>(send, 'Zone', 'zones'),
   zoneTies: skeinCollection<ZoneTie, { readonly spec: FederationRequest }>(
@@ -35,12 +28,8 @@ export const zoneResources = (send: SendJson) => ({
     ZoneChange,
     { readonly spec: { readonly remove: string } | { readonly recover: true } }
   >(send, 'ZoneChange', 'zonechanges'),
-  evacuations: skeinCollection<EvacuationOfAnyRelease>(send, 'Evacuation', 'evacuations'),
-  moves: skeinCollection<MoveOfAnyRelease, Named & { readonly spec: MoveRequest }>(
-    send,
-    'Move',
-    'moves',
-  ),
+  evacuations: skeinCollection<Evacuation>(send, 'Evacuation', 'evacuations'),
+  moves: skeinCollection<Move, Named & { readonly spec: MoveRequest }>(send, 'Move', 'moves'),
   acceptances: skeinCollection<Named>(send, 'Acceptance', 'acceptances'),
   lateEdits: skeinCollection<UnreplicatedWrite>(send, 'LateEdit', 'lateedits'),
   growthSettings: skeinCollection<GrowthSettings>(send, 'GrowthSettings', 'growthsettings'),

@@ -18,7 +18,7 @@ const SECOND_OPINION_MS = 1_000;
 
 export interface ZoneVisit {
   readonly access: PeerAccess;
-  /** Undefined for a peer of a release up to 0.4.0, and for a refused login. */
+  /** Undefined if the peer has responded with an error. */
   readonly directory: CurrentLogin | undefined;
   readonly isRefused: boolean;
   /** Why the first address was passed over, if it has failed. */

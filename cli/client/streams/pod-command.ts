@@ -150,7 +150,7 @@ async function fetchArgv(
   if (!own?.imageID) return argvOf(container, {});
   try {
     const { status } = await client.api.podImages(namespace).get(name);
-    return status.includesCommand === true ? argvOf(container, status.config) : undefined;
+    return argvOf(container, status.config);
   } catch (error) {
     if ([400, 403, 404].includes(asFailure(error).status?.code ?? 0)) return undefined;
     throw error;

@@ -1,6 +1,5 @@
 // `--zone`: calls the API of another zone, or of all zones, through whichever peer responds.
 
-import { hasReason } from '../../../runtime/index.ts';
 import type { Client } from '../client.ts';
 import type { ApiObject } from '../watch.ts';
 import {
@@ -68,7 +67,7 @@ export function silence({ metadata, status }: KnownZone): CommandFailure | undef
 export function withZoneRemedy(failure: CommandFailure): CommandFailure {
   const [, origin, verb] = /User "zone:([^:"]+):[^"]*" cannot (\w+)/.exec(failure.message) ?? [];
 
-  const hasRemedy = failure.status?.hasZoneRemedy ?? hasReason(failure, 'zone-refused');
+  const hasRemedy = failure.status?.hasZoneRemedy === true;
   if (!isForbidden(failure) || origin === undefined || hasRemedy) return failure;
   const isRead = ['get', 'list', 'watch'].includes(verb!) && !failure.message.includes('"secrets"');
   const command = `skein zones allow ${origin}${isRead ? '' : ' --admin'}`;

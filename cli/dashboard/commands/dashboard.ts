@@ -5,12 +5,11 @@ import { createClient, type Client } from '../../client/client.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { startLocalServer } from '../local-server.ts';
 import { openBrowser } from '../../shell/open-browser.ts';
-import { refused, wrongUsage } from '../../shell/failure.ts';
+import { wrongUsage } from '../../shell/failure.ts';
 import { peerServers } from '../../client/peer-servers.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 const LARGEST_PORT = 65_535;
-const PAGE = '/ui/';
 
 /**
  * A client that fails over to other peers, even if the kubeconfig names only one peer. With --peer it does not fail
@@ -29,17 +28,6 @@ async function clientOfAll({ args, terminal, session }: Invocation): Promise<Cli
   return createClient({ peers: [asked, ...others], mayMoveOn: true, note });
 }
 
-/** Checks that the peer serves the dashboard, which older versions do not. */
-async function checkPage(client: Client): Promise<void> {
-  const response = await client.answer({ path: PAGE, accept: 'text/html' });
-  response.resume();
-  if (response.statusCode === 200) return;
-  const { name } = client.peer();
-  throw refused(
-    `The peer ${name} has no dashboard. \`skein upgrade\` shows which version it runs.`,
-  );
-}
-
 export const dashboardCommand: Command = {
   name: 'dashboard',
   summary: 'Show the cluster in the browser: what is wrong, why, and what to do',
@@ -56,7 +44,6 @@ export const dashboardCommand: Command = {
     const port = args.count('port') ?? 0;
     if (port > LARGEST_PORT) throw wrongUsage(`--port ${port} is above ${LARGEST_PORT}.`);
     const client = await clientOfAll(invocation);
-    await checkPage(client);
     const server = await startLocalServer(client, port);
     const show = async (): Promise<void> => {
       const link = server.link();

@@ -38,7 +38,7 @@ async function searchOnce(query: URLSearchParams, signal: AbortSignal): Promise<
   throw new Error('the response was interrupted');
 }
 
-/** The failed requests of the same pods' Services. A peer of an earlier release refuses that search. */
+/** The failed requests of the same pods' Services. The lines are shown without them if that search fails. */
 async function searchRequests(
   query: URLSearchParams,
   signal: AbortSignal,

@@ -116,8 +116,7 @@ export interface InvitedUser {
   readonly user: string;
   readonly role: string;
   readonly namespace: string;
-  /** Absent at peers of release 0.3.0. */
-  readonly roles?: readonly Omit<InvitedUser, 'user' | 'roles'>[];
+  readonly roles: readonly Omit<InvitedUser, 'user' | 'roles'>[];
 }
 
 /** Signs in with the invitation. A dry run only says whom it is for. */

@@ -56,7 +56,7 @@ function Invitation(): VNode {
     );
   }
   if (invited === undefined) return <form aria-busy="true" />;
-  const { user, roles = [invited] } = invited;
+  const { user, roles } = invited;
   const held = roles.map(
     ({ role, namespace }) =>
       `${role}, in ${namespace === '' ? 'the whole cluster' : `namespace ${namespace}`}`,

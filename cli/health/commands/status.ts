@@ -5,7 +5,7 @@ import type { Command } from '../../shell/command.ts';
 import { EXIT } from '../../shell/failure.ts';
 import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
-import type { PeerStatusOfAnyRelease } from '../../client/api/health-resources.ts';
+import type { PeerStatus } from '../../../actors/index.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
 /** If the data is older than this, its age is shown. */
@@ -23,7 +23,7 @@ const fullDisksLine = (names: readonly string[]): readonly (readonly [string, st
   names.length === 0 ? [] : [['Full disks', `${[...names].sort().join(', ')}: free some space`]];
 
 /** Formats the status for people. */
-export function statusText({ status }: Pick<PeerStatusOfAnyRelease, 'status'>): string {
+export function statusText({ status }: Pick<PeerStatus, 'status'>): string {
   const { witnesses = [] } = status;
   const isWitness = witnesses.includes(status.name);
   const names = (peers: readonly string[]): string =>

@@ -65,16 +65,13 @@ function parseSetting(setting: Setting, text: string): number {
   throw wrongUsage(`--${setting.flag} takes ${expected}, not "${text}".`);
 }
 
-function policyText({ spec, status }: EvictionPolicyObject): string {
+function policyText({ spec }: EvictionPolicyObject): string {
   const rows = SETTINGS.map((setting) => [
     setting.flag,
     `${spec[setting.field]}${isDuration(setting) ? 's' : ''}`,
     setting.help,
   ]);
-  const table = formatTable([['SETTING', 'VALUE', 'MEANING'], ...rows]);
-  return status.awaitsUpgrade
-    ? `${table}\nPods of an unreachable node are deleted immediately until you run \`skein upgrade finish\`.\n`
-    : table;
+  return formatTable([['SETTING', 'VALUE', 'MEANING'], ...rows]);
 }
 
 export const evictionCommand: Command = {

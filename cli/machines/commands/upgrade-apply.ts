@@ -25,7 +25,7 @@ const apply: Command = {
     },
     ssh: {
       value: 'PATTERN',
-      help: 'use SSH, with {name} or {address} (default before 0.4.0: root@{address})',
+      help: 'use SSH, with {name} or {address} in the destination',
     },
   },
   asksPeer: true,

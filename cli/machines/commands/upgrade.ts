@@ -1,18 +1,20 @@
-// `skein upgrade`: shows the progress of an upgrade and the next step. `skein upgrade finish`: raises the format level.
+// `skein upgrade`: shows the progress of an upgrade and the next step. `skein upgrade finish`: raises the
+// format level, and waits for the migrations.
 
 import type { Command } from '../../shell/command.ts';
-import { isNotFound, refused, unlessUnavailable } from '../../shell/failure.ts';
+import { refused, unlessUnavailable } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { CURRENT_ROLLOUT } from '../../client/api/machine-resources.ts';
-import { remainingPeersText, rolloutText, upgradeText } from '../upgrade-text.ts';
+import { waitFor } from '../../client/waiting.ts';
+import {
+  pendingMigrationsOf,
+  remainingPeersText,
+  rolloutText,
+  upgradeText,
+} from '../upgrade-text.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
 
-function explainOldPeer(error: unknown): never {
-  if (!isNotFound(error)) throw error;
-  throw refused(
-    'This peer runs release 0.1.0, which cannot report on upgrades. Upgrade it, or ask a peer that is upgraded. `skein peers` shows their versions.',
-  );
-}
+const MIGRATION_TIMEOUT_MS = 300_000;
 
 export const upgradeCommand: Command = {
   name: 'upgrade',
@@ -27,7 +29,7 @@ export const upgradeCommand: Command = {
       '`skein upgrade` takes no arguments; `skein upgrade finish` completes an upgrade.',
     );
     const { client } = await session();
-    const upgrade = await client.api.upgrades.get('self').catch(explainOldPeer);
+    const upgrade = await client.api.upgrades.get('self');
     if (format === 'json' || format === 'yaml') return terminal.out(formatValue(upgrade, format));
     const rollout = await unlessUnavailable(client.api.upgradeRollouts.get(CURRENT_ROLLOUT));
     const left = rollout === undefined ? '' : rolloutText(rollout);
@@ -38,7 +40,7 @@ export const upgradeCommand: Command = {
 
 export const upgradeFinishCommand: Command = {
   name: 'upgrade finish',
-  summary: 'Raise the format level, once all peers run the new version',
+  summary: 'Raise the format level and migrate the data, once all peers run the new version',
   usage: '',
   flags: {},
   asksPeer: true,
@@ -55,7 +57,18 @@ export const upgradeFinishCommand: Command = {
       rollout.status.peers.some(({ state }) => state === 'installing')
     )
       throw refused(`${rolloutText(rollout)}Finish it afterwards.`);
-    const { status } = await client.api.upgrades.create({}).catch(explainOldPeer);
+    const { status } = await waitFor(
+      client,
+      terminal.interrupted,
+      () => client.api.upgrades.get('self'),
+      {
+        initial: await client.api.upgrades.create({}),
+        until: (upgrade) => pendingMigrationsOf(upgrade.status).length === 0,
+        timeoutMs: MIGRATION_TIMEOUT_MS,
+        timeoutText: () =>
+          'The format level is raised, but the migrations have not completed. The leader keeps trying: its log says why, and `skein upgrade` lists what is left.',
+      },
+    );
     terminal.out(`The cluster is at format level ${status.level}.\n`);
     const remaining = remainingPeersText(status);
     if (remaining !== undefined) terminal.err(`${remaining}\n`);

@@ -2,21 +2,16 @@
 
 import {
   isMaintenanceOver,
-  maintenanceStatus,
   maintenanceTitle,
-  newMaintenance,
-  stepMaintenance,
   type MaintenanceObject,
   type MaintenanceSpec,
   type MaintenanceStatus,
 } from '../../../actors/index.ts';
-import { randomHex } from '../../../runtime/index.ts';
 import type { Client } from '../../client/client.ts';
 import type { OperationContext } from '../../client/session.ts';
 import { cleanUp, throughOutage, waitFor } from '../../client/waiting.ts';
-import { asFailure, isOutage, isUnavailable, refused } from '../../shell/failure.ts';
+import { asFailure, isOutage, refused } from '../../shell/failure.ts';
 import { followMove, movedText, oldDataOnMachinesText } from '../../storage/volume-moves.ts';
-import { createLocalHost, type RequestLeave } from './local-host.ts';
 import { failureText, obstacleLines, type ProgressLine } from './maintenance-text.ts';
 
 const OWN_ZONE = { isOfOwnZone: true };
@@ -31,8 +26,6 @@ const OUTAGE_TIMEOUT_MS = 60_000;
 export interface MaintenanceOptions {
   readonly spec: MaintenanceSpec;
   readonly lines: (spec: MaintenanceSpec, status: MaintenanceStatus) => readonly ProgressLine[];
-  /** Lets a peer leave, if the zone does not. */
-  readonly requestLeave?: RequestLeave;
   /** Called while the zone lets the machine leave. Resolves with whether it has, which a peer that is gone cannot say. */
   readonly confirmLeave?: (machine: string) => Promise<boolean>;
   /** Resolves with true when the last machine itself reports that it has left. */
@@ -41,46 +34,15 @@ export interface MaintenanceOptions {
   readonly onEnd?: (spec: MaintenanceSpec, status: MaintenanceStatus) => Promise<void> | void;
 }
 
-/** A maintenance that has begun, in the zone or in this process. */
+/** A maintenance that has begun. */
 interface Run {
   /** That of a maintenance which was already under way may name more machines. */
   readonly spec: MaintenanceSpec;
-  readonly isLocal: boolean;
   /** The status when this command began to follow it. */
   readonly first: MaintenanceStatus;
   readonly read: () => Promise<MaintenanceStatus>;
   /** Undefined for another user's maintenance, which this command only follows. */
   readonly cancel: (() => Promise<unknown>) | undefined;
-}
-
-function localRun(client: Client, { spec, requestLeave }: MaintenanceOptions): Run {
-  const host = createLocalHost(client, requestLeave);
-  const id = randomHex(client.random, 4);
-  const maintenance = newMaintenance(id, spec, { name: '', groups: [] }, host.nowMs());
-  let progress: Awaited<ReturnType<typeof stepMaintenance>> = {
-    maintenance,
-    results: new Map(),
-    delayMs: 0,
-  };
-  let dueMs = 0;
-  return {
-    spec: maintenance.spec,
-    isLocal: true,
-    first: maintenanceStatus(maintenance),
-    read: async () => {
-      const { phase } = progress.maintenance;
-      // Each phase is returned once, so that its lines are printed.
-      while (client.clock.monotonicMs() >= dueMs && !isMaintenanceOver(progress.maintenance)) {
-        progress = await stepMaintenance(host, progress.maintenance, progress.results);
-        dueMs = client.clock.monotonicMs() + progress.delayMs;
-        if (progress.maintenance.phase !== phase) break;
-      }
-      return maintenanceStatus(progress.maintenance);
-    },
-    cancel: async () => {
-      progress = { ...progress, maintenance: { ...progress.maintenance, isCancelled: true } };
-    },
-  };
 }
 
 function zoneRun(
@@ -93,7 +55,6 @@ function zoneRun(
     );
   return {
     spec,
-    isLocal: false,
     first: status,
     read: async () => (await api.maintenances.get(name, OWN_ZONE)).status,
     cancel: status.isOwn ? () => api.maintenances.delete(name, OWN_ZONE) : undefined,
@@ -107,13 +68,7 @@ async function start(
   terminal.interrupted.throwIfAborted();
   const create = (): Promise<MaintenanceObject> =>
     client.api.maintenances.create({ spec: options.spec }, OWN_ZONE);
-  try {
-    return zoneRun(client, await throughOutage(client, terminal.interrupted, create));
-  } catch (error) {
-    // Without the resource or the rights for it, each step is still authorized by itself.
-    if (!isUnavailable(error)) throw error;
-    return localRun(client, options);
-  }
+  return zoneRun(client, await throughOutage(client, terminal.interrupted, create));
 }
 
 /** Prints each line once, and the progress of each volume move. */
@@ -173,11 +128,10 @@ export async function runMaintenance(
     finished: spec.machines.length,
   });
   const left = new Promise<void>((resolve) => {
-    void options.lastHasLeft?.then((hasLeft) => hasLeft && !run.isLocal && resolve());
+    void options.lastHasLeft?.then((hasLeft) => hasLeft && resolve());
   });
   const read = async (): Promise<MaintenanceStatus | undefined> => {
-    const isLastLeaving =
-      !run.isLocal && last?.phase === 'leaving' && last.finished === spec.machines.length - 1;
+    const isLastLeaving = last?.phase === 'leaving' && last.finished === spec.machines.length - 1;
     if (isLastLeaving && (await options.confirmLeave?.(spec.machines.at(-1)!)) === true)
       last = done();
     else {
@@ -187,9 +141,7 @@ export async function runMaintenance(
       } catch (error) {
         const isPassing = isOutage(error) || (asFailure(error).status?.code ?? 0) >= 500;
         if (isPassing && clock.monotonicMs() - respondedMs < outageTimeoutMs) return undefined;
-        const rest = run.isLocal
-          ? 'Run this command again.'
-          : `The ${maintenanceTitle(spec)} goes on in the zone: run this command again to follow it.`;
+        const rest = `The ${maintenanceTitle(spec)} goes on in the zone: run this command again to follow it.`;
         throw refused(`${asFailure(error).message}\n${rest}`);
       }
     }
@@ -199,7 +151,7 @@ export async function runMaintenance(
   const untilOver = (signal: AbortSignal): Promise<unknown> =>
     waitFor(client, signal, read, {
       until: (status) => status !== undefined && isMaintenanceOver(status),
-      intervalMs: run.isLocal ? POLL_INTERVAL_MS / 5 : POLL_INTERVAL_MS,
+      intervalMs: POLL_INTERVAL_MS,
     });
   const cancel = async (deadline: AbortSignal): Promise<void> => {
     const isCancelled = (): Promise<boolean> => run.cancel!().then(() => true);
@@ -210,14 +162,14 @@ export async function runMaintenance(
   try {
     await untilOver(terminal.interrupted);
   } catch (error) {
-    const mustEnd = (terminal.interrupted.aborted || run.isLocal) && run.cancel !== undefined;
+    const mustEnd = terminal.interrupted.aborted && run.cancel !== undefined;
     const isEnded =
       mustEnd &&
       (await cleanUp(client, cancel, CANCEL_TIMEOUT_MS).then(
         () => true,
         () => false,
       ));
-    if (!isEnded && !run.isLocal && terminal.interrupted.aborted)
+    if (!isEnded && terminal.interrupted.aborted)
       terminal.err(`The ${maintenanceTitle(spec)} goes on: \`skein status\` shows it.\n`);
     if (last?.phase !== 'done') throw error;
   } finally {

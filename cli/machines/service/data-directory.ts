@@ -39,6 +39,7 @@ export function firstStartFlags(options: HostOptions): readonly string[] {
     ...secretFlag('token-file', joining?.token),
     ...(restore === undefined ? [] : [`--restore=${restore.file}`, '--yes']),
     ...secretFlag('passphrase-file', restore?.passphrase),
+    ...(options.mayMigrate === true ? ['--migrate'] : []),
   ];
 }
 

@@ -17,7 +17,7 @@ import { offerToOpenPorts } from './firewall-ports.ts';
 import { planData, START_OVER, type DataRequest } from './installation-plan.ts';
 import { readRecord, updateRecord } from './installation-record.ts';
 import { setUpNode } from './node-setup.ts';
-import { createJoinToken, probeNode, whyInUse, withOwnPeer } from './own-peer.ts';
+import { checkOwnLevel, createJoinToken, probeNode, whyInUse, withOwnPeer } from './own-peer.ts';
 import { changeService } from './service-change.ts';
 import { ENVIRONMENT_FILE, saveProxyVariables } from './service-environment.ts';
 import { STATIC_PODS } from './service-flags.ts';
@@ -71,6 +71,8 @@ async function checkRequest(
         'To federate both clusters instead, use `skein zones join`.',
     );
   }
+  if (request.isService && plan === 'keep' && !request.onlyPrepares)
+    await checkOwnLevel(dataDirectory, terminal);
   const missingPeer =
     stored.id === undefined ? await confirmMissingData(terminal, request) : undefined;
   const options = await withRestoration(request.options);

@@ -5,6 +5,7 @@ import { asFailure } from '../../shell/failure.ts';
 import { openSession, type Session } from '../../client/session.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { probeText, requestProbe } from '../../health/doctor-probe.ts';
+import { checkFormatLevel } from '../upgrade-needs.ts';
 import type { NewTokenStatus } from '../../../actors/index.ts';
 
 /** The join token is short-lived, because it is printed unasked and may end up in a log. */
@@ -41,6 +42,12 @@ export const whyInUse = (dataDirectory: string, terminal: Terminal): Promise<str
     }
     return undefined;
   }).catch((error: unknown) => `its contents cannot be checked (${asFailure(error).message})`);
+
+/** Throws if the peer's zone is too old for this release. A peer that does not respond is checked when it starts. */
+export async function checkOwnLevel(dataDirectory: string, terminal: Terminal): Promise<void> {
+  if (!(await isReady(dataDirectory, terminal))) return;
+  await withOwnPeer(dataDirectory, terminal, ({ client }) => checkFormatLevel(client, 'This zone'));
+}
 
 /** Whether the peer serves its API, and its zone has a leader. */
 export const isReady = (dataDirectory: string, terminal: Terminal): Promise<boolean> =>

@@ -65,7 +65,7 @@ export function parsePassedFlags(
   throw wrongUsage(`After --, give only flags for the service, not ${wrong}.`);
 }
 
-/** The flags that apply only to the first start, which joins or restores a cluster. */
+/** The flags that apply only to the first start, which joins, restores or migrates a cluster. */
 const FIRST_START = [
   'join',
   'token',
@@ -74,6 +74,7 @@ const FIRST_START = [
   'at',
   'all-zones',
   'passphrase-file',
+  'migrate',
   'yes',
 ];
 const LASTING = Object.keys(hostFlags).filter((name) => !FIRST_START.includes(name));

@@ -85,7 +85,7 @@ export const volumesCommand: Command = {
     const rows = items.map((volume) => [volume.metadata.namespace, ...rowOf(volume, nowMs)]);
     if (rows.length > 0) terminal.out(formatTable([header, ...rows]));
     else terminal.err(`There are no claims${named ? ` in namespace ${named}` : ''}.\n`);
-    // Only administrators may see the trash, and peers of earlier releases have none.
+    // Only administrators may see the trash.
     const trash = await readTrash(await openTrashContext({ args, terminal, session })).catch(
       () => ({ copies: [] }),
     );

@@ -48,9 +48,6 @@ async function ask({ session }: Invocation, text: string, span: Span | undefined
         });
   const response = await client.answer({ path });
   const body = (await json(response)) as Said;
-  if (response.statusCode === 404) {
-    throw refused('This peer does not serve metric queries: it may run an older release.');
-  }
   if (body.data === undefined) {
     throw refused(body.error ?? body.message ?? `The peer answered ${response.statusCode}.`);
   }

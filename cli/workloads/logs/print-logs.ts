@@ -123,7 +123,7 @@ async function podsOrPast(
     // While a zone is unreachable, it is unknown whether the pod exists, but its retained logs may be elsewhere.
     const isUnknown = error instanceof CommandFailure && error.status?.code === 503;
     if (!(isNotFound(error) || isUnknown) || !isPast) throw error;
-    // A peer of an older version cannot search archived logs.
+    // If the search fails too, the first error is the one to report.
     const found = await printFound(session, terminal, options).catch(() => 0);
     if (found === 0) throw error;
     const hasNoPods = (error as CommandFailure).status?.reason === 'NoPods';

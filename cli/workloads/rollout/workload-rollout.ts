@@ -57,7 +57,7 @@ function causePrinter(
 ): () => Promise<void> {
   const printed = new Set<string>();
   return async () => {
-    // The wait reports an unreachable peer, and peers of earlier releases have no findings.
+    // The wait reports an unreachable peer.
     const findings = await listFindings(client, namespace, { about: `${kind}/${name}` }).catch(
       () => [],
     );

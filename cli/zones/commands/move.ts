@@ -7,7 +7,7 @@ import { EXIT, refused, wrongUsage } from '../../shell/failure.ts';
 import { acceptEmptyText, moveText, standbyText } from '../move-text.ts';
 import { awaitWorkloads, followMove, requestMove } from '../moves.ts';
 import { confirmUnless } from '../../shell/confirmation.ts';
-import type { MoveOfAnyRelease as Move } from '../../client/api/zone-resources.ts';
+import type { Move } from '../../../actors/index.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
 
 async function confirmFailover(

@@ -2,7 +2,6 @@
 
 import type { WebhookRequest } from '../../../actors/admission/webhooks/webhook-client.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { createFixture, type Fixture, type FixtureOptions } from '../api/api-fixture.ts';
 
@@ -51,8 +50,6 @@ export async function createAdmissionFixture(
     return ok({ status: 200, headers: {}, body: Buffer.from(said) });
   };
   const fixture = await createFixture({ ...options, askWebhook });
-  const success = [{ type: 'put', key: levelKey, value: String(NEWEST_LEVEL) }] as const;
-  await fixture.store.transact({ compare: [], success });
   const configure: AdmissionFixture['configure'] = async (plural, name, parts) => {
     const made = await fixture.json('POST', `${GROUP}/${plural}`, { metadata: { name }, ...parts });
     if (made['kind'] === 'Status') throw new Error(JSON.stringify(made));

@@ -6,7 +6,6 @@ import { listPieces } from '../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { decodeProtobuf, eachField } from '../../../actors/api/protobuf/decode.ts';
 import { bytesOfEvent } from '../../../actors/api/watch/wire.ts';
-import { NEWEST_LEVEL, raiseLevel } from '../../../consensus/index.ts';
 import { readYaml } from '../../../runtime/index.ts';
 import { builtInKinds } from '../../../actors/kinds/served-kinds.ts';
 import { manifest, triedKinds } from '../kinds/manifests.ts';
@@ -84,7 +83,6 @@ describe('a response', () => {
   let fixture: Fixture;
   beforeEach(async () => {
     fixture = await createFixture();
-    fixture.store.apply(raiseLevel(fixture.store.view, NEWEST_LEVEL));
   });
 
   const same = async (target: string, accept = PROTOBUF.accept): Promise<ApiResponse> => {

@@ -228,7 +228,6 @@ export interface FixtureOptions {
   readonly store?: MemoryStore;
   /** With the default roles and bindings, as the zone's controller writes them. */
   readonly roles?: boolean;
-  readonly mayLeaderBeOlder?: boolean;
   readonly askConverter?: CallConverter;
   /** Neither barriers nor writes find a quorum. */
   readonly noQuorum?: boolean;
@@ -275,7 +274,6 @@ export async function createFixture(given: FixtureOptions = {}): Promise<Fixture
       return TEST_USERS.get(token);
     },
     accountTokens: testTokens(() => clock.wallMs()),
-    mayLeaderBeOlder: () => given.mayLeaderBeOlder === true,
     extras: given.extras ?? [],
     series: given.series,
     ...(given.readKubeletPage && { readKubeletPage: given.readKubeletPage }),

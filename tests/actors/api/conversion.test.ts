@@ -3,7 +3,6 @@
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import type { CallConverter } from '../../../actors/objects/conversion/conversion.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { definitionOf, GEESE, openVersion } from '../kinds/custom/sample-definitions.ts';
 import { createFixture, settle, type Fixture } from './api-fixture.ts';
@@ -76,8 +75,6 @@ describe('a kind with a conversion webhook', () => {
         return answer(question);
       },
     });
-    const level = { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) } as const;
-    fixture.store.apply({ compare: [], success: [level] });
     await fixture.json('POST', DEFINITIONS, definition('v2'));
   });
 

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { definitionOf, GEESE, openVersion } from '../kinds/custom/sample-definitions.ts';
 import { as, createFixture, settle, type Fixture } from './api-fixture.ts';
 
@@ -31,8 +30,6 @@ const conditionsOf = (definition: unknown): Record<string, string> =>
 /** Of a zone whose peers know definitions. */
 async function openFixture(): Promise<Fixture> {
   const fixture = await createFixture();
-  const level = { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) } as const;
-  fixture.store.apply({ compare: [], success: [level] });
   return fixture;
 }
 
@@ -223,12 +220,5 @@ describe('a custom kind', () => {
     const refused = await json('POST', FLOCK, goose('akka'));
     assert.equal(refused['code'], 403);
     assert.match(refused['message'] as string, /exceeded quota: pond/);
-  });
-
-  it('is refused as long as some peer may not know definitions', async () => {
-    const { json } = await createFixture();
-    const refused = await json('POST', DEFINITIONS, GEESE);
-    assert.equal(refused['code'], 403);
-    assert.match(refused['message'] as string, /skein upgrade finish/);
   });
 });

@@ -2,7 +2,6 @@
 
 import type { WrittenSchema } from '../../../actors/kinds/custom/structural-schema.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { createFixture, type Fixture } from './api-fixture.ts';
 
 export const DEFINITIONS = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
@@ -37,8 +36,6 @@ export const definition = (...versions: readonly JsonObject[]): JsonObject => ({
 
 export async function createDefiningFixture(made?: JsonObject): Promise<Fixture> {
   const fixture = await createFixture();
-  const success = [{ type: 'put', key: levelKey, value: String(NEWEST_LEVEL) }] as const;
-  await fixture.store.transact({ compare: [], success });
   if (made === undefined) return fixture;
   const answer = await fixture.json('POST', DEFINITIONS, made);
   if (answer['kind'] === 'Status') throw new Error(JSON.stringify(answer));

@@ -42,11 +42,4 @@ describe('a claim on devices', () => {
     const made = await fixture.json('POST', CLAIMS, claim({ adminAccess: true }));
     assert.equal(made['kind'], 'ResourceClaim');
   });
-
-  it('waits for the end of an upgrade, as the first release does not know it', async () => {
-    const mixed = await createFixture({ mayLeaderBeOlder: true });
-    const refused = await mixed.json('POST', CLAIMS, claim());
-    assert.equal(refused['code'], 403);
-    assert.match(String(refused['message']), /skein upgrade finish/);
-  });
 });

@@ -5,7 +5,6 @@ import { bodyOf } from '../../../actors/api/request/api-request.ts';
 import { schemaFields, type SchemaField } from '../../../actors/kinds/schema/schema.ts';
 import { apiVersionOf } from '../../../actors/kinds/kind-table.ts';
 import { isCustom } from '../../../actors/kinds/kinds.ts';
-import { NEWEST_LEVEL, raiseLevel } from '../../../consensus/index.ts';
 import { isObject } from '../../../runtime/index.ts';
 import { createFixture } from './api-fixture.ts';
 import { collectionPath, goodObject } from './good-objects.ts';
@@ -37,8 +36,7 @@ describe('an object of any kind', () => {
   for (const [what, fill] of Object.entries(FILLERS)) {
     it(`is created and applied with ${what} in every optional field`, async () => {
       const refusals: string[] = [];
-      const { ask, options, store } = await createFixture();
-      store.apply(raiseLevel(store.view, NEWEST_LEVEL));
+      const { ask, options } = await createFixture();
       for (const { id, names, schema } of options.objects.view.kinds().all) {
         if (isCustom(id) || typeof schema !== 'string') continue;
         const good = goodObject(names);

@@ -4,7 +4,6 @@ import { parentPort } from 'node:worker_threads';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { schemaFields, type SchemaField } from '../../../actors/kinds/schema/schema.ts';
 import { builtInKinds, type ServedKind } from '../../../actors/kinds/served-kinds.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { countArrayWork } from '../../array-work.ts';
 import { numbered, richObject, withAllListsGrown } from '../../simulation/awkward-objects.ts';
 import { createFixture } from './api-fixture.ts';
@@ -67,8 +66,7 @@ async function workOf(
   large: unknown,
   locates = false,
 ): ReturnType<typeof measure> {
-  const { ask, store } = await createFixture();
-  store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: `${NEWEST_LEVEL}` }] });
+  const { ask } = await createFixture();
   const small = richObject(names, 'default');
   const collection = collectionPath(names, 'default');
   const path = `${collection}/${small.metadata.name}`;

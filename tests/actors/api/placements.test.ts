@@ -2,8 +2,7 @@
 
 import assert from 'node:assert/strict';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
-import { levelKey } from '../../../consensus/index.ts';
-import { as, createFixture, type Fixture, type FixtureOptions } from './api-fixture.ts';
+import { as, createFixture } from './api-fixture.ts';
 
 const PATH = '/apis/skein.dev/v1/namespaces/default/placements';
 const placement = {
@@ -13,16 +12,9 @@ const placement = {
 };
 const asTable = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 
-async function atLevel(level: number, options?: FixtureOptions): Promise<Fixture> {
-  const fixture = await createFixture(options);
-  const success = [{ type: 'put', key: levelKey, value: String(level) }] as const;
-  await fixture.store.transact({ compare: [], success });
-  return fixture;
-}
-
 describe('a Placement', () => {
   it('is made with defaults, watched, shown, changed and deleted', async () => {
-    const { json, ask, watch } = await atLevel(2);
+    const { json, ask, watch } = await createFixture();
     const watching = await watch(`${PATH}?watch=true`);
     const made = await json('POST', PATH, placement);
     assert.equal((made['spec'] as JsonObject)['atLeast'], 2);
@@ -40,7 +32,7 @@ describe('a Placement', () => {
   });
 
   it('is explained by OpenAPI, with its fields and the options of writes', async () => {
-    const { ask } = await atLevel(2);
+    const { ask } = await createFixture();
     const answer = await ask('GET', '/openapi/v3/apis/skein.dev/v1');
     assert.ok(answer.type === 'bytes');
     const document = JSON.parse(Buffer.from(answer.bytes).toString()) as {
@@ -57,18 +49,15 @@ describe('a Placement', () => {
     assert.ok(post.parameters.some(({ name }) => name === 'fieldValidation'));
   });
 
-  it('is refused in a namespace of the system, and while a peer may not know it', async () => {
-    const { json } = await atLevel(2);
+  it('is refused in a namespace of the system', async () => {
+    const { json } = await createFixture();
     await json('POST', '/api/v1/namespaces', { metadata: { name: 'kube-system' } });
     const refused = await json('POST', PATH.replace('default', 'kube-system'), placement);
     assert.match(String(refused['message']), /kube-system is local to each zone/);
-    const older = await atLevel(1);
-    const tooEarly = await older.json('POST', PATH, placement);
-    assert.match(String(tooEarly['message']), /skein upgrade finish/);
   });
 
   it('is written by administrators of the namespace, not by all who may edit it', async () => {
-    const { json } = await atLevel(2, { roles: true });
+    const { json } = await createFixture({ roles: true });
     const bind = (user: string, name: string): Promise<JsonObject> =>
       json('POST', '/apis/rbac.authorization.k8s.io/v1/namespaces/default/rolebindings', {
         metadata: { name },

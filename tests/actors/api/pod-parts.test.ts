@@ -186,13 +186,6 @@ describe('pods/resize', () => {
     assert.match(String(refused['message']), /resource requests cannot be removed/);
   });
 
-  it('of a pod on a node is refused while peers may be of the first release', async () => {
-    fixture = await createFixture({ mayLeaderBeOlder: true });
-    await make({ nodeName: 'n' });
-    const refused = await resize({ requests: { cpu: '2' } });
-    assert.match(String(refused['message']), /Pod running on node without support for resize/);
-  });
-
   it('keeps to the limits of the namespace', async () => {
     const limits = [{ type: 'Container', max: { cpu: '2' } }];
     const range = { metadata: { name: 'few' }, spec: { limits } };

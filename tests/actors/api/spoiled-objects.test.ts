@@ -5,7 +5,6 @@ import * as fc from 'fast-check';
 import { bodyOf, type ApiResponse } from '../../../actors/api/request/api-request.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { builtInKinds } from '../../../actors/kinds/served-kinds.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { createFixture, type Fixture } from './api-fixture.ts';
 import { collectionPath, goodObject } from './good-objects.ts';
 import { definitionArbitrary, spoiled } from './schema-arbitraries.ts';
@@ -23,8 +22,6 @@ const PATCHES = [
 /** Of a zone whose peers know all kinds. */
 async function openFixture(): Promise<Fixture> {
   const fixture = await createFixture();
-  const level = { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) } as const;
-  fixture.store.apply({ compare: [], success: [level] });
   return fixture;
 }
 

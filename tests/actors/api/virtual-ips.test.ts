@@ -5,7 +5,6 @@ import type { Service } from 'kubernetes-types/core/v1.d.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { VIRTUAL_IP_ADDRESSES } from '../../../actors/kinds/core/service-annotations.ts';
 import { addressKey } from '../../../actors/objects/routing/service-addresses.ts';
-import { levelKey } from '../../../consensus/index.ts';
 import { createFixture, type Fixture } from './api-fixture.ts';
 
 const SERVICES = '/api/v1/namespaces/default/services';
@@ -23,14 +22,11 @@ const addressOf = ({ metadata }: Service): string | undefined =>
 
 describe('the virtual IP of a Service', () => {
   let fixture: Fixture;
-  const setLevel = (value: string): void =>
-    void fixture.store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value }] });
   const apply = (body: JsonObject): Promise<JsonObject> =>
     fixture.json('PATCH', `${SERVICES}/db?fieldManager=test`, body, APPLY);
 
   beforeEach(async () => {
     fixture = await createFixture();
-    setLevel('3');
   });
 
   it('stays through an apply, which changes nothing, and through a replace', async () => {
@@ -70,10 +66,5 @@ describe('the virtual IP of a Service', () => {
     assert.ok(fixture.store.view.get(key));
     await fixture.json('DELETE', `${SERVICES}/db`);
     assert.equal(fixture.store.view.get(key), undefined);
-  });
-
-  it('is not allocated before the upgrade is finished', async () => {
-    setLevel('2');
-    assert.equal(addressOf(await apply(manifest('db'))), undefined);
   });
 });

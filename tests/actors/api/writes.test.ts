@@ -230,17 +230,6 @@ describe('a write', () => {
       assert.deepEqual([metadataOf(put)['labels'], specOf(put)], [undefined, specOf(read)]);
     });
 
-    it('writes nothing but the status while an older peer may lead, which would refuse it', async () => {
-      const mixed = await createFixture({ mayLeaderBeOlder: true });
-      await mixed.json('POST', DEPLOYMENTS, deployment('web'));
-      const patch = { metadata: { annotations: { b: '2' } }, status: { replicas: 7 } };
-      const web = await mixed.json('PATCH', `${DEPLOYMENTS}/web/status`, patch, MERGE);
-      assert.deepEqual(
-        [metadataOf(web)['annotations'], (web['status'] as JsonObject)['replicas']],
-        [undefined, 7],
-      );
-    });
-
     it('scales', async () => {
       await fixture.json('POST', DEPLOYMENTS, deployment('web', 2));
       const scale = await fixture.json('GET', `${DEPLOYMENTS}/web/scale`);

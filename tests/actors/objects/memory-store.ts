@@ -16,6 +16,9 @@ import type {
   Watcher,
   WatchEvent,
 } from '../../../consensus/index.ts';
+import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
+import { markAllMigrated } from '../../../actors/objects/upgrade/migration.ts';
+import { MIGRATIONS } from '../../../actors/resources/upgrade/migrations.ts';
 
 /** A store, with controls that make it misbehave. */
 export interface MemoryStore extends Store {
@@ -54,7 +57,14 @@ interface AppliedRevision {
   readonly events: readonly WatchEvent[];
 }
 
-export function createMemoryStore(): MemoryStore {
+/** What the store of a new zone has at revision 0: the newest format level, and no pending migration. */
+const FOUNDING_WRITES = [
+  { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) },
+  markAllMigrated(MIGRATIONS),
+] as const;
+
+/** With `isBlank`, the store has no key at all, and so the first format level. */
+export function createMemoryStore({ isBlank = false } = {}): MemoryStore {
   /** Every version of a key, oldest first; a deletion is a version with `version` 0. */
   const versions = new Map<string, KeyValue[]>();
   const sortedKeys: string[] = [];
@@ -133,6 +143,8 @@ export function createMemoryStore(): MemoryStore {
     record(kv);
     return previous === undefined ? { type: 'put', kv } : { type: 'put', kv, previous };
   };
+
+  if (!isBlank) for (const write of FOUNDING_WRITES) put(write, 0);
 
   const remove = (previous: KeyValue, writing: number): WatchEvent => {
     const tombstone = {

@@ -218,7 +218,7 @@ export function* largeZone(size: ZoneSize, nowMs: number): Generator<StoredRecor
     }
   };
   const deployments = deploymentController(createMemoryStore());
-  const endpoints = endpointsController(() => true);
+  const endpoints = endpointsController;
   const allocations = Array.from({ length: size.nodes }, (): Record<string, PodAllocation> => ({}));
   for (let node = 0; node < size.nodes; node++) put('Node', nodeOf(node, size, at));
   yield* take(true);

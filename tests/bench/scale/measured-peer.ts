@@ -80,9 +80,12 @@ function watchPauses(): () => PeerReport {
 }
 
 /** The bundled program, which is faster than its modules. */
-const { hostPeer } = (await import(
-  new URL('../../../program/actors.js', import.meta.url).href
+const { scripts } = (await import(
+  new URL('../../../program/scripts.js', import.meta.url).href
 )) as {
+  readonly scripts: { readonly exportsOf: (name: string) => { readonly host: () => unknown } };
+};
+const { hostPeer } = scripts.exportsOf('skein').host() as {
   readonly hostPeer: (options: HostOptions) => Promise<HostedPeer>;
 };
 

@@ -15,7 +15,6 @@ import {
 import { viewFacts } from '../../../actors/objects/maintenance/view-facts.ts';
 import { maintenances } from '../../../actors/resources/maintenance/maintenance-resource.ts';
 import { operations } from '../../../actors/resources/maintenance/operations-resource.ts';
-import { levelKey } from '../../../consensus/index.ts';
 import { createMemoryStore } from '../../actors/objects/memory-store.ts';
 import { createTestClock, createTestRandom } from '../../actors/api/api-fixture.ts';
 import type { ApiServer } from '../api-server.ts';
@@ -24,7 +23,11 @@ type Fixture = ApiServer['fixture'];
 
 const hostOf = ({ options: { objects }, gateway, clock, json }: Fixture): MaintenanceHost => ({
   nowMs: () => clock.wallMs(),
-  observe: async () => ({ ...viewFacts(objects.view), surge: undefined, unplaceable: () => [] }),
+  observe: async () => ({
+    ...viewFacts(objects.view),
+    mayMark: () => false,
+    unplaceable: () => [],
+  }),
   perform: async (action, maintenance) => {
     if (action.type === 'evict' || action.type === 'check-eviction')
       return performThroughApi(callOwnApi(gateway, maintenance.user), action, maintenance);
@@ -36,7 +39,6 @@ const hostOf = ({ options: { objects }, gateway, clock, json }: Fixture): Mainte
 
 export function shownMaintenances(fixtureOf: () => Fixture): readonly ExtraResource[] {
   const store = createMemoryStore();
-  store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: '5' }] });
   const resource = maintenances({
     store,
     authorization: {

@@ -27,9 +27,9 @@ describe('the bundled program', () => {
   async function loaded(flags = ''): Promise<unknown> {
     const code = `
       import { scripts } from '${pathToFileURL(join(folder, 'scripts.js')).href}';
-      const { commands, actors } = scripts.exportsOf('skein');
+      const { commands, host } = scripts.exportsOf('skein');
       commands();
-      actors();
+      host();
       const all = [...scripts.loaded].map(([name, { isFromCache }]) => [name, isFromCache]);
       console.log(JSON.stringify(Object.fromEntries(all)));`;
     const words = ['--input-type=module', '--eval', code];

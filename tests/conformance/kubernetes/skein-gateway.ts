@@ -1,14 +1,12 @@
 // Skein's API server, set up to receive the same requests as the real one.
 
 import { bodyOf } from '../../../actors/api/request/api-request.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { createFixture } from '../../actors/api/api-fixture.ts';
 import type { Ask } from './question.ts';
 
 /** An API server over an in-memory store, in a zone whose peers know all kinds. */
 export async function startSkein(): Promise<Ask> {
-  const { ask, store } = await createFixture({ roles: true });
-  store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: `${NEWEST_LEVEL}` }] });
+  const { ask } = await createFixture({ roles: true });
   return async ({ method, target, body, type = 'application/json', accept }) => {
     const headers = {
       ...(body === undefined ? {} : { 'content-type': type }),

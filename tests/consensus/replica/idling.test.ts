@@ -1,7 +1,6 @@
 // An idle zone sends few heartbeats and sleeps between them, and still notices a lost leader as fast as a busy one.
 
 import assert from 'node:assert/strict';
-import { NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { unwrap } from '../../../runtime/index.ts';
 import { pass, put, settled, startAll, statusOf, storeOf, until } from './zone-steps.ts';
 import { createZone, type SimulatedZone } from './zone.ts';
@@ -9,9 +8,9 @@ import { createZone, type SimulatedZone } from './zone.ts';
 const NAMES = ['a', 'b', 'c'];
 const WINDOW_MS = 60_000;
 
-async function idleZone(seed: number, foundingLevel = NEWEST_LEVEL): Promise<SimulatedZone> {
+async function idleZone(seed: number): Promise<SimulatedZone> {
   const zone = createZone(seed);
-  await settled(zone, zone.start('a', true, { foundingLevel }));
+  await settled(zone, zone.start('a', true));
   await startAll(zone, ['b', 'c']);
   await until(zone, () => NAMES.every((name) => statusOf(zone, name)?.voters.length === 3));
   await pass(zone, 5_000 + 37 * seed);
@@ -39,12 +38,9 @@ const termsOf = (zone: SimulatedZone): readonly unknown[] =>
   NAMES.map((name) => statusOf(zone, name)?.term);
 
 describe('the replicas of an idle zone', () => {
-  it('send fewer than half the messages of a zone that may have peers of release 0.3.0', async () => {
-    const [now, before] = [
-      await messagesPerSecond(await idleZone(1)),
-      await messagesPerSecond(await idleZone(1, 3)),
-    ];
-    assert.ok(now < 9 && before >= 20, `${now} and ${before} a second`);
+  it('send fewer than nine messages a second', async () => {
+    const rate = await messagesPerSecond(await idleZone(1));
+    assert.ok(rate < 9, `${rate} a second`);
   });
 
   it('keep their leader through sleep, writes at any moment and lost messages', async () => {

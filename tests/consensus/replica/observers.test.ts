@@ -1,7 +1,6 @@
 // Replicas beyond the first nine follow the log through a follower, and are as useful as learners.
 
 import assert from 'node:assert/strict';
-import { NEWEST_LEVEL, raiseLevel } from '../../../consensus/index.ts';
 import { MEMBERS_LIMIT } from '../../../consensus/replica/learner-selection.ts';
 import { bytesIn } from '../../simulation/zone/wire.ts';
 import { keysUnder, pass, put, settled, startAll, statusOf, storeOf, until } from './zone-steps.ts';
@@ -14,10 +13,10 @@ interface Sent {
 
 const namesOf = (size: number): string[] => Array.from({ length: size }, (_, i) => `p${i}`);
 
-async function zoneOf(size: number, foundingLevel = NEWEST_LEVEL): Promise<SimulatedZone> {
+async function zoneOf(size: number): Promise<SimulatedZone> {
   const zone = createZone(size);
   const [founder, ...others] = namesOf(size);
-  await settled(zone, zone.start(founder!, true, { foundingLevel }));
+  await settled(zone, zone.start(founder!, true));
   await startAll(zone, others);
   await untilSettled(zone);
   return zone;
@@ -153,20 +152,5 @@ describe('observers', function () {
     const [name] = await observersOf(zone);
     assert.ok((await settled(zone, zone.members.get(name!)!.zone.leave())).ok);
     await until(zone, () => !zone.leader()!.zone.store.status().learners.includes(name!));
-  });
-
-  it('exist only once the format level allows it, and the released learners keep their logs', async () => {
-    const zone = await zoneOf(14, 2);
-    const unknown = new Set(['directions', 'fetch', 'relay']);
-    zone.setTap((_to, message) => assert.ok(!unknown.has((message as Sent).type)));
-    await settled(zone, zone.start('late'));
-    await untilSettled(zone);
-    assert.deepEqual(await observersOf(zone), []);
-
-    zone.setTap((_to, message) => assert.notEqual((message as Sent).type, 'snapshot-chunk'));
-    const { store } = zone.leader()!.zone;
-    assert.ok((await settled(zone, store.transact(raiseLevel(store.view, 3)))).ok);
-    await untilSettled(zone);
-    assert.equal((await observersOf(zone)).length, 15 - MEMBERS_LIMIT);
   });
 });

@@ -1,7 +1,6 @@
 // Requests succeed although their answers take longer than their retry intervals, as between busy or distant peers.
 
 import assert from 'node:assert/strict';
-import { NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { MEMBERS_LIMIT } from '../../../consensus/replica/learner-selection.ts';
 import { pass, put, settled, startAll, storeOf, until } from './zone-steps.ts';
 import { createZone, type SimulatedZone } from './zone.ts';
@@ -10,7 +9,7 @@ import { createZone, type SimulatedZone } from './zone.ts';
 async function slowZone(delayMs: number): Promise<SimulatedZone> {
   const zone = createZone(delayMs);
   const others = Array.from({ length: MEMBERS_LIMIT }, (_, index) => `p${index}`);
-  await settled(zone, zone.start('founder', true, { foundingLevel: NEWEST_LEVEL }));
+  await settled(zone, zone.start('founder', true));
   await startAll(zone, others);
   await until(zone, () => zone.leader()?.zone.store.status().voters.length === 5, 120_000);
   await pass(zone, 3_000);

@@ -35,7 +35,9 @@ export interface SimulatedZone {
   readonly start: (
     name: string,
     isFounder?: boolean,
-    traits?: Partial<Pick<ZoneLogOptions, 'domain' | 'foundingLevel' | 'isWitness'>>,
+    traits?: Partial<
+      Pick<ZoneLogOptions, 'domain' | 'foundingWrites' | 'mayMigrate' | 'isWitness'>
+    >,
   ) => Promise<Member>;
   /** Names of peers that a person has cordoned, say. */
   readonly withdrawn: Set<string>;

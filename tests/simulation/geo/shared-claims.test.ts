@@ -8,7 +8,7 @@ import { originKey } from '../../../actors/objects/federation/mirror-origins.ts'
 import { administratorsOf } from '../../../actors/objects/federation/zone-administrators.ts';
 import { isEnding } from '../../../actors/objects/finalizers.ts';
 import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
-import { levelKey, type Operation } from '../../../consensus/index.ts';
+import type { Operation } from '../../../consensus/index.ts';
 import { requestFromZone } from '../../../mesh/index.ts';
 import { unwrap } from '../../../runtime/index.ts';
 import { APPS, CLAIMS, workload } from '../zones/shop.ts';
@@ -58,14 +58,6 @@ describe("a Deployment's geo-replicated claim", () => {
     if (shop.writers()!.zone !== 'office') await shop.move('office');
     await shop.writesIn('office');
     await shop.isProtected('Replicated');
-  });
-
-  it('stays when a home zone without deletion records deletes it, and returns there', async () => {
-    await corrupt('aws', { type: 'put', key: levelKey, value: '4' });
-    await shop.send('DELETE', `${CLAIMS}/data`);
-    await shop.zones.pass(20_000);
-    await shop.until('all zones have the claim', isEverywhere);
-    await restartsWithAllWrites('office');
   });
 
   it('stays when a zone replays its deletion without a record', async () => {

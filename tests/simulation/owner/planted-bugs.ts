@@ -34,7 +34,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     says: 'a returning home zone replays the deletion of its own mirror of a claim',
     edits: [
       MIRROR_DELETES_CLAIM,
-      ['unreplicated-writes.js', '!recordsDeletions(records) || isRecorded(kv)', 'true'],
+      ['unreplicated-writes.js', ' && isRecorded(kv)', ''],
       ['mirroring/write-replay.js', 'zoneThatUses(view, records, key)', 'undefined'],
     ],
     seed: 38,

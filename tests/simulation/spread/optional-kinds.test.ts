@@ -1,4 +1,4 @@
-// Gateway API objects and hand-made endpoints in a spread namespace, also while a zone's upgrade is unfinished.
+// Gateway API objects and hand-made endpoints in a spread namespace.
 
 import assert from 'node:assert/strict';
 import { GATEWAY_KINDS } from '../../../actors/objects/ingress/gateway/gateway-kinds.ts';
@@ -13,9 +13,9 @@ const gateway = (port: number): object => ({
   spec: { gatewayClassName: 'skein', listeners: [{ name: 'http', port, protocol: 'HTTP' }] },
 });
 
-describe('in a spread namespace with a zone at format level 2', () => {
+describe('in a spread namespace', () => {
   let shop: SpreadShop;
-  before(async () => (shop = await spreadShop(384, ['office'])));
+  before(async () => (shop = await spreadShop(384)));
   const ports = (): string =>
     String(
       ZONES.map((zone) => {
@@ -25,31 +25,10 @@ describe('in a spread namespace with a zone at format level 2', () => {
       }),
     );
 
-  it('a Gateway reaches the upgraded zones, and the Placement names the other', async () => {
+  it('a Gateway reaches all zones', async () => {
     await shop.send('london', 'POST', GATEWAYS, gateway(80));
-    assert.equal(ports(), '80,80,');
-    assert.match(shop.condition('Spread')?.message ?? '', /No report from office/);
+    await shop.until('all zones have it', () => ports() === '80,80,80');
     assert.equal(shop.condition('Ready')?.status, 'True');
-  });
-
-  it("a zone's own Gateway stays after its upgrade, and holds up nothing else", async () => {
-    const { warnings } = await shop.send('office', 'POST', GATEWAYS, gateway(8080));
-    assert.match(
-      warnings.join(),
-      /Gateway front stays in zone office: other zones do not serve it/,
-    );
-    await shop.upgrade('office');
-    await shop.until('the conflict is shown', () => shop.condition('Ready')?.reason === 'Conflict');
-    await shop.send('paris', 'POST', `${CORE}/configmaps`, { metadata: { name: 'later' } });
-    await shop.until(
-      'it is mirrored',
-      () => shop.view('office').get('ConfigMap', 'shop', 'later') !== undefined,
-    );
-    assert.equal(ports(), '80,80,8080');
-    await shop.send('office', 'DELETE', `${GATEWAYS}/front`);
-    await shop.until('the mirror replaces it', () => ports() === '80,80,80');
-    await shop.until('all is well', () => shop.condition('Ready')?.status === 'True');
-    assert.equal(shop.condition('Spread')?.status, 'True');
   });
 
   it('hand-made Endpoints are mirrored, without addresses that would reach local pods', async () => {

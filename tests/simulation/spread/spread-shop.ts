@@ -5,7 +5,6 @@ import { spreadOf } from '../../../actors/objects/federation/charter.ts';
 import { kindsReport } from '../../../actors/objects/federation/optional-kinds.ts';
 import { administratorsOf } from '../../../actors/objects/federation/zone-administrators.ts';
 import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../consensus/index.ts';
 import { call, type ApiAnswer, type ApiCall } from '../api-client.ts';
 import { raiseZones } from '../federated-zones.ts';
 
@@ -22,9 +21,8 @@ const ADMINISTRATORS = {
 
 export type SpreadShop = Awaited<ReturnType<typeof spreadShop>>;
 
-/** The zones in `outdated` stay at format level 2. */
-export async function spreadShop(seed: number, outdated: readonly string[] = []) {
-  const zones = await raiseZones(seed, { paris: 1, london: 1, office: 1 }, { level: 2 });
+export async function spreadShop(seed: number) {
+  const zones = await raiseZones(seed, { paris: 1, london: 1, office: 1 });
   const peer = (zone: string) => zones.of(zone).up()[0]!.life.peer;
   const view = (zone: string) => peer(zone).objects.view;
   const records = (zone: string) => peer(zone).store.view;
@@ -53,11 +51,8 @@ export async function spreadShop(seed: number, outdated: readonly string[] = [])
     const onBehalfOf = formatBehalf({ type: 'leader' });
     assert.ok((await settle(key, peer(zone).store.transact(transaction, { onBehalfOf }))).ok);
   };
-  const upgrade = (zone: string): Promise<void> => put(zone, levelKey, String(NEWEST_LEVEL));
   const home = (zone: string): string | undefined => spreadOf(records(zone), 'shop')?.home;
 
-  const current = ZONES.filter((zone) => !outdated.includes(zone));
-  for (const zone of current) await upgrade(zone);
   await send('paris', 'POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
   await send('paris', 'POST', `/apis/${apiGroup}/v1/namespaces/shop/rolebindings`, ADMINISTRATORS);
   await send('paris', 'POST', '/apis/skein.dev/v1/namespaces/shop/placements', {
@@ -67,7 +62,7 @@ export async function spreadShop(seed: number, outdated: readonly string[] = [])
     ZONES.every(
       (zone) =>
         view(zone).get('Placement', 'shop', 'placement') !== undefined &&
-        current.every((other) => kindsReport.read(records(zone), other, 'shop') !== undefined),
+        ZONES.every((other) => kindsReport.read(records(zone), other, 'shop') !== undefined),
     ),
   );
   return {
@@ -80,7 +75,6 @@ export async function spreadShop(seed: number, outdated: readonly string[] = [])
     attempt,
     send,
     put,
-    upgrade,
     condition: (type: string) =>
       view(home('london')!)
         .get('Placement', 'shop', 'placement')

@@ -4,7 +4,6 @@
 //                                          ^                    | no quorum for too long: the engine stops the pods
 //                                          +--------------------+
 
-import { hasLevelFeature } from '../../../../consensus/index.ts';
 import { asSkeinError, failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
 import type { Actor, Context, Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -188,11 +187,7 @@ async function requestLease(
   // After a change of the policy, the new lease is stored under the node's unused lease key, and the old lease is left
   // to expire.
   const freeKey = leaseKeys(node).find((key) => store.view.get(key) === undefined);
-  if (
-    held.ttlMs !== ttlMs &&
-    freeKey !== undefined &&
-    hasLevelFeature(store.view, 'lease-extensions')
-  ) {
+  if (held.ttlMs !== ttlMs && freeKey !== undefined) {
     const put = await putLease(args, freeKey, ttlMs, 0);
     if (put.ok) return ok(heldLease(put.value, freeKey, askedAtMs));
   }

@@ -1,7 +1,6 @@
 // The single writers of this node: which of them need a deadline, and how a deadline is set or lifted.
 
 import type { Container } from 'kubernetes-types/core/v1.d.ts';
-import { hasLevelFeature } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
@@ -59,10 +58,9 @@ export const leasedWriters = (args: FenceArgs): readonly Stored<'Pod'>[] =>
  * Whether the pod runs without a lease, or may do so once the zone has recorded it as unfenced. A pod that also writes
  * to a movable volume always needs the lease, because such a volume moves when the lease ends.
  */
-export const needsNoLease = ({ objects, store }: FenceArgs, pod: Stored<'Pod'>): boolean =>
+export const needsNoLease = ({ objects }: FenceArgs, pod: Stored<'Pod'>): boolean =>
   isExemptFromLease(pod) ||
-  (hasLevelFeature(store.view, 'unfenced-local-writers') &&
-    localVolumesOf(objects.view, pod).some(isProvisionedHere) &&
+  (localVolumesOf(objects.view, pod).some(isProvisionedHere) &&
     !writesToMovableVolume(objects.view, pod));
 
 /**

@@ -1,6 +1,5 @@
 // What a peer does for its single writers before it stops: extends their lease for a restart, or stops them for a shutdown.
 
-import { hasLevelFeature } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import {
@@ -30,9 +29,6 @@ export async function extendForRestart(
 ): Promise<Result<HeldLease | undefined>> {
   const { view } = args.store;
   if (held === undefined || leasedWriters(args).length === 0) return ok(undefined);
-  if (!hasLevelFeature(view, 'lease-extensions')) {
-    return failed(new SkeinError('unsupported', 'lease extensions require `skein upgrade finish`'));
-  }
   const key = extensionKey(args.node);
   const askedAtMs = args.sinceBootMs();
   const ttlMs = Math.max(RESTART_LEASE_MS, held.ttlMs);
@@ -84,9 +80,8 @@ export async function stopForShutdown(
     await args.driver.setDeadline(uidOf(pod), 0);
   });
   await Promise.all(stops);
-  // Without the lease, this peer's view may lack writers that still run. A leader of 0.2.0 refuses a release.
-  if (held === undefined || !hasLevelFeature(args.store.view, 'lease-extensions'))
-    return ok(undefined);
+  // Without the lease, this peer's view may lack writers that still run.
+  if (held === undefined) return ok(undefined);
   if ((await Promise.all(leased.map((pod) => mayRun(args, uidOf(pod))))).includes(true)) {
     return failed(new SkeinError('timeout', 'a single writer has not stopped'));
   }

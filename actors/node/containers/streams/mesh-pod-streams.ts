@@ -69,7 +69,7 @@ const judgedBy = (
       : failed(new SkeinError('forbidden', 'a network policy refuses the connection')),
 });
 
-/** A peer publishes its load once it accepts streams. A peer of version 0.1.0 crashes on an earlier stream. */
+/** A peer publishes its load once it accepts streams. */
 const acceptsStreams = ({ facts }: Member): boolean => facts.load !== undefined;
 
 /** Also answers other peers, until `close`. */

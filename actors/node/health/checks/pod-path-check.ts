@@ -29,7 +29,7 @@ function provideWireGuard(machines: Machines, names: readonly string[]): string 
     ...(modules.length > 0 ? [`boot a kernel with WireGuard on ${listText(modules)}`] : []),
     ...(tools.length > 0 ? [`install wireguard-tools on ${listText(tools)}`] : []),
   ];
-  // Peers of 0.3.0 do not report what they lack.
+  // A peer that has not responded has reported nothing.
   const unknown = 'check that both have wireguard-tools and a kernel with WireGuard';
   return `${steps.join(', ') || unknown}, and restart the peers there`;
 }

@@ -127,7 +127,7 @@ export type HoldResponse = z.infer<typeof holdResponse>;
 
 export const holdResponses = z.object({
   responses: z.array(holdResponse).readonly(),
-  /** The machines and zones that did not respond, or run an earlier release. */
+  /** The machines and zones that did not respond. */
   missing: z.array(z.string()).readonly(),
 });
 export type HoldResponses = z.infer<typeof holdResponses>;

@@ -9,10 +9,7 @@ const FAILURE_DOMAIN = 'topology.kubernetes.io/zone';
 const domainOf = (member: Member | undefined): string | undefined =>
   member?.facts.labels?.[FAILURE_DOMAIN];
 
-/**
- * Whether the member is alive and accepts log replicas. Peers of the first release do not advertise that, and are not
- * used.
- */
+/** Whether the member is alive and accepts log replicas. */
 export const canHold = (member: Member | undefined): boolean =>
   member?.facts.logCopies !== undefined &&
   (member.status === 'alive' || member.status === 'suspect');

@@ -64,7 +64,6 @@ export function openKubeletPages({ node, print, mesh, clock }: MeshKubeletOption
     if (member === undefined || member.status === 'dead' || member.status === 'left') {
       throw new Error(`it is ${member?.status ?? 'not a member'}`);
     }
-    // A peer of release 0.1.0 crashes on a stream that arrives before it has published its load.
     if (member.facts.load === undefined) throw new Error('it is still starting');
     const stream = await mesh.openStream(member.peer, PROTOCOL, path);
     if (!stream.ok) throw stream.error;

@@ -86,7 +86,6 @@ function createReceiver(budget: QueryBudget): Receive {
 function problemWith(member: Member | undefined): string | undefined {
   if (member === undefined) return 'it is not a member';
   if (member.status === 'dead' || member.status === 'left') return `it is ${member.status}`;
-  // Peers of the first release crash on a stream of an unknown protocol.
   return member.facts.keepsSeries === true ? undefined : 'it stores no metrics';
 }
 

@@ -2,8 +2,7 @@
 //
 //   DRBD packet to the other machine's address -> nftables sets a mark -> routing rule -> skein-wire
 //
-// DRBD keeps the machines' own addresses, so its connections survive a change of the path, and need no peer. A peer of
-// 0.3.0 replaces the nftables table, which makes the routing rule ineffective after a rollback.
+// DRBD keeps the machines' own addresses, so its connections survive a change of the path, and need no peer.
 
 import type { Stored } from '../../../kinds/kinds.ts';
 import { replicationAddress } from '../../../objects/storage/replicated-volumes.ts';

@@ -1,6 +1,6 @@
 // Publishes on this peer's Node whether its machine supports geo-replicated volumes, and if not, what it lacks.
 
-import { hasLevelFeature, type Store } from '../../../../consensus/index.ts';
+import type { Store } from '../../../../consensus/index.ts';
 import { ok, type Actor, type Result } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { GEO_CAPABLE, GEO_MISSING_KEY } from '../../../objects/storage/geo-volumes.ts';
@@ -39,8 +39,7 @@ export const geoCapability: Actor<Message, GeoCapabilityArgs, GeoCapabilityArgs>
 
 /** Writes only if something has changed. False if it is too early to publish. */
 async function publish(args: GeoCapabilityArgs): Promise<Result<boolean>> {
-  const { nodeName, objects, store, snapshots } = args;
-  if (!hasLevelFeature(store.view, 'geo-volumes')) return ok(false);
+  const { nodeName, objects, snapshots } = args;
   const missing = await snapshots.whyUnsupported();
   const node = objects.view.get('Node', '', nodeName);
   if (node === undefined) return ok(false);

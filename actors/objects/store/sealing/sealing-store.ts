@@ -21,8 +21,8 @@ import { openSecret, sealedWith, sealSecret, type SecretKey } from './secret-cip
 
 export interface SecretKeys {
   readonly find: (id: string) => SecretKey | undefined;
-  /** The key for new writes; `plain` while the zone does not seal Secrets yet. Errors: unavailable. */
-  readonly newest: () => Promise<Result<SecretKey | 'plain'>>;
+  /** The key for new writes. Errors: unavailable. */
+  readonly newest: () => Promise<Result<SecretKey>>;
 }
 
 export const SECRETS_PREFIX = storePrefix('Secret');
@@ -112,7 +112,7 @@ export function createSealingStore(store: Store, keys: SecretKeys): Store {
       if (!isSecretPut(one)) all.push(one);
       // The Secret was read without its key. Writing it back like this would lose its data.
       else if (sealedWith(one.value) !== undefined) return failed(closed());
-      else all.push(key === 'plain' ? one : { ...one, value: sealSecret(one.value, one.key, key) });
+      else all.push({ ...one, value: sealSecret(one.value, one.key, key) });
     }
     return ok(all);
   };

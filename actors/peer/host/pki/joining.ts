@@ -1,7 +1,6 @@
 // Joining and certificates on a real machine. Created before the Raft log, since the transport needs it; active once
 // the log is open.
 
-import { hasLevelFeature } from '../../../../consensus/index.ts';
 import { joiningProtocol } from '../../../zone/pki/joining-protocol.ts';
 import {
   isJoinProven,
@@ -169,7 +168,6 @@ export function createHostAdmission(options: HostAdmissionOptions): HostAdmissio
       objects: objects.view,
       issuer,
       authority: () => keysOf(keeping.current(), signersOf(cluster()).users),
-      accountAlgorithm: () => (hasLevelFeature(store.view, 'es256-tokens') ? 'ES256' : 'EdDSA'),
       mayMakeTokens: options.mayMakeTokens,
       secretKeys: () => deps.secretKeys?.all() ?? [],
     });

@@ -95,12 +95,6 @@ export async function federationIn(
   }
 }
 
-/** @public Programs beside a built checkout of 0.4.0 can import it. */
-export const homeNamespacesIn = async (
-  file: BackupFile,
-  passphrase: string,
-): Promise<readonly string[]> => (await federationIn(file, passphrase)).home;
-
 /** The data of a claim or a blob has the same format as a backup, with its files in place of the cluster's state. */
 export const sealVolume = (
   { label, lock }: { readonly label: BackupLabel; readonly lock: BackupLock },

@@ -5,7 +5,13 @@
 
 import { existsSync } from 'node:fs';
 import { boxTo } from '../../../zone/pki/secret-keys.ts';
-import { nodeDisk, refoundLog, setUnusedLogAside } from '../../../../consensus/index.ts';
+import {
+  NEWEST_LEVEL,
+  nodeDisk,
+  raiseLevel,
+  refoundLog,
+  setUnusedLogAside,
+} from '../../../../consensus/index.ts';
 import type { Identity } from '../../../../mesh/index.ts';
 import { SkeinError, type Clock, type Logger, type Random } from '../../../../runtime/index.ts';
 import { decodeAuthority, type Authority } from '../../../zone/pki/certificate-authority.ts';
@@ -78,6 +84,8 @@ export async function restoreZone(
       term: manifest.term,
       random,
       changes: function* (view) {
+        // The peer then runs the migrations before it serves.
+        yield raiseLevel(view, NEWEST_LEVEL).success;
         const nowMs = clock.wallMs();
         const hasData = (namespace: string, claim: string): boolean =>
           existsSync(volumeFile(file, namespace, claim));

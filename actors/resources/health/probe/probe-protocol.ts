@@ -2,12 +2,10 @@
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
-import { levelWith } from '../../../../consensus/index.ts';
-import type { Member, Mesh } from '../../../../mesh/index.ts';
+import type { Mesh } from '../../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Clock, Result } from '../../../../runtime/index.ts';
 import { probeResultSchema } from '../../../node/health/probe-result.ts';
-import { supportedLevel } from '../../../objects/supported-level.ts';
 
 export const PROBE_PROTOCOL = '/skein/probe/1';
 /** No stream, and so no probe pod, outlives this time. */
@@ -28,10 +26,6 @@ const responses = {
 
 export type ProbeRequest = keyof typeof responses;
 export type ProbeResponse<R extends ProbeRequest> = z.infer<(typeof responses)[R]>;
-
-/** Peers of 0.2.0 and earlier do not know the protocol, and are sent nothing. */
-export const canProbe = ({ facts }: Member): boolean =>
-  (supportedLevel(facts) ?? 0) >= levelWith('volume-schedules');
 
 export const writeResponse = (stream: Duplex, response: ProbeResponse<ProbeRequest>): void =>
   void stream.write(`${JSON.stringify(response)}\n`);

@@ -9,7 +9,7 @@ import { hasPassed, type ProbeResult, type ProbeStep } from '../../../node/healt
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { NodeParts } from '../../peer-parts.ts';
 import { apiVersion, refuse, reply, type BuiltBy } from '../../extra-replies.ts';
-import { canProbe, withResponse } from './probe-protocol.ts';
+import { withResponse } from './probe-protocol.ts';
 import { step } from './probe-steps.ts';
 
 const KIND = 'Probe';
@@ -27,9 +27,8 @@ export interface ProbeResourceDependencies {
 
 export function probes(deps: ProbeResourceDependencies): ExtraResource {
   const { mesh, objects, work, clock } = deps;
-  /** A node that cannot be probed fails only if the request names it. */
-  const probe = async (member: Member, isNamed: boolean): Promise<ProbeResult> => {
-    const { name: node = '', version = 'an older version', isWitness } = member.facts;
+  const probe = async (member: Member): Promise<ProbeResult> => {
+    const { name: node = '', isWitness } = member.facts;
     const notProbed = (outcome: ProbeStep['outcome'], why: string): ProbeResult => ({
       node,
       atMs: clock.wallMs(),
@@ -37,23 +36,18 @@ export function probes(deps: ProbeResourceDependencies): ExtraResource {
     });
     if (isWitness === true) return notProbed('skipped', 'a witness runs no pods');
     if (member.peer === mesh.self && work?.probe !== undefined) return work.probe.run();
-    if (!canProbe(member)) {
-      const why = `it runs Skein ${version}, which has no probe; upgrade it`;
-      return notProbed(isNamed ? 'failed' : 'skipped', why);
-    }
     if (member.status !== 'alive') return notProbed('failed', `its peer is ${member.status}`);
     return withResponse(deps, member.peer, 'run', (result) =>
       result.ok ? { ...result.value, node } : notProbed('failed', result.error.message),
     );
   };
-  /** Prefers nodes that can be probed, and the newest nodes, which are the least proven. */
+  /** Prefers the newest nodes, which are the least proven. */
   const candidates = (): readonly Member[] =>
     objects.view
       .list('Node')
       .map(({ metadata }) => metadata)
       .sort((a, b) => (b.creationTimestamp ?? '').localeCompare(a.creationTimestamp ?? ''))
-      .flatMap(({ name }) => mesh.memberNamed(name) ?? [])
-      .sort((a, b) => Number(canProbe(b)) - Number(canProbe(a)));
+      .flatMap(({ name }) => mesh.memberNamed(name) ?? []);
 
   return {
     plural: 'probes',
@@ -79,9 +73,7 @@ export function probes(deps: ProbeResourceDependencies): ExtraResource {
         return refuse('invalid', `no peer is named "${node}": see skein peers`);
       }
       const members = named === undefined ? candidates() : [named];
-      const results = await Promise.all(
-        members.slice(0, NODES_LIMIT).map((member) => probe(member, named !== undefined)),
-      );
+      const results = await Promise.all(members.slice(0, NODES_LIMIT).map(probe));
       return reply(probeObject(spec.data, results, members.length - results.length));
     },
   };

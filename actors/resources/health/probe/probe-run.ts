@@ -15,7 +15,7 @@ import type { ObjectView } from '../../../objects/objects.ts';
 import type { ProbeMachine } from './probe-machine.ts';
 import { CHECK_TIMEOUT_MS, checkScript, PROBE_PORT } from './probe-pod.ts';
 import type { ProbePods, RunningProbePod } from './probe-pods.ts';
-import { canProbe, withResponse } from './probe-protocol.ts';
+import { withResponse } from './probe-protocol.ts';
 import { INGRESS_PORTS, ingressStep, networkStep, startFailure, step } from './probe-steps.ts';
 
 export interface NodeProbe {
@@ -75,14 +75,9 @@ function choosePartner({ node, mesh, view }: ProbeContext): Result<Member> {
       return nameOf(member) !== node && hasEngine && isUp;
     })
     .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
-  const able = others.filter(canProbe);
-  const partner = able.find((member) => nameOf(member) > node) ?? able[0];
+  const partner = others.find((member) => nameOf(member) > node) ?? others[0];
   if (partner !== undefined) return ok(partner);
-  const why =
-    others.length === 0
-      ? 'no other node is ready to run containers'
-      : 'the other nodes run an older version of Skein';
-  return failed(new SkeinError('not-found', why));
+  return failed(new SkeinError('not-found', 'no other node is ready to run containers'));
 }
 
 /**

@@ -2,7 +2,7 @@
 // to this zone's store.
 
 import { isDeepStrictEqual } from 'node:util';
-import { hasLevelFeature, unchangedKey } from '../../../../consensus/index.ts';
+import { unchangedKey } from '../../../../consensus/index.ts';
 import type { Compare, Operation, Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, randomHex, SkeinError, wait } from '../../../../runtime/index.ts';
@@ -148,7 +148,7 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
     /** The proposed charter, which another zone may have completed. */
     let ours: Charter | undefined;
     for (let tries = 0; tries < TRIES_LIMIT; tries++) {
-      const ready = await isReady();
+      const ready = await store.barrier(STORE_TIMEOUT_MS);
       if (!ready.ok) return ready;
       const base = charterOf(view);
       const self = ownZone(view);
@@ -181,13 +181,6 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
     return failed(new SkeinError('conflict', sentence));
   };
 
-  const isReady = async (): Promise<Result<unknown>> => {
-    if (hasLevelFeature(view, 'zones')) return store.barrier(STORE_TIMEOUT_MS);
-    const sentence =
-      'zones can be federated only after all peers of this zone run the new version: skein upgrade finish';
-    return failed(new SkeinError('unsupported', sentence));
-  };
-
   /** A peer runs its changes one at a time, since concurrent ones would only outbid each other. */
   let last: Promise<unknown> = Promise.resolve();
   let waiting = 0;
@@ -210,7 +203,7 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
     if (!read.ok) return read;
     // Other peers of this zone may vote meanwhile.
     for (let races = 0; races < TRIES_LIMIT; races++) {
-      const ready = await isReady();
+      const ready = await store.barrier(STORE_TIMEOUT_MS);
       if (!ready.ok) return ready;
       // The other zones may already have sent this charter to this zone.
       const known = charterOf(view);
@@ -237,7 +230,7 @@ export function createCharterClient(deps: CharterClientDependencies): CharterCli
 
   const recover: CharterClient['recover'] = () =>
     inTurn(async () => {
-      const ready = await isReady();
+      const ready = await store.barrier(STORE_TIMEOUT_MS);
       if (!ready.ok) return ready;
       const known = charterOf(view);
       const self = ownZone(view);

@@ -5,7 +5,7 @@
 //
 // Nothing is written while nothing changes.
 
-import { hasLevelFeature, unchangedKey } from '../../../../consensus/index.ts';
+import { unchangedKey } from '../../../../consensus/index.ts';
 import type { Store, TransactionResult } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError, unreachable } from '../../../../runtime/index.ts';
@@ -94,8 +94,7 @@ const CHECK: CharterMessage = { type: 'reconcile' };
 function federationCharter({ view }: Pick<Store, 'view'>) {
   const charter = charterOf(view);
   const self = ownZone(view);
-  if (charter === undefined || self === undefined || !hasLevelFeature(view, 'zones'))
-    return undefined;
+  if (charter === undefined || self === undefined) return undefined;
   const isFederated = Object.hasOwn(charter.zones, self) && Object.keys(charter.zones).length > 1;
   return isFederated ? { charter, self } : undefined;
 }

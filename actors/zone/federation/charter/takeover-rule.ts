@@ -6,7 +6,7 @@ import {
   type Compare,
   type StoreView,
 } from '../../../../consensus/index.ts';
-import { FROZEN_WORDING, hasReason } from '../../../../runtime/index.ts';
+import { hasReason } from '../../../../runtime/index.ts';
 import { ownZone, zonesPrefix, type Charter } from '../../../objects/federation/charter.ts';
 import { primaryIn } from '../../../objects/federation/primary-record.ts';
 import { areWritersStopped } from '../../../objects/federation/move-phases.ts';
@@ -19,7 +19,7 @@ export const NOT_FENCED = 'not-fenced';
 export const isNotFenced = (refusal: {
   readonly why: string;
   readonly reason?: string | undefined;
-}): boolean => hasReason({ message: refusal.why, reason: refusal.reason }, NOT_FENCED);
+}): boolean => hasReason(refusal, NOT_FENCED);
 
 /** Each key below this prefix expires with one writer lease. */
 export const writerLeasesPrefix = (namespace: string): string =>
@@ -55,7 +55,7 @@ export function takeoverConditions(
     const grantedAt = view.get(key)?.modRevision ?? 0;
     // A lease granted since then may still let a writer run. The comparison closes the race with a grant in progress.
     if (freeAt === undefined || grantedAt > freeAt) {
-      return `the writers of namespace ${namespace} in zone ${before.zone} ${FROZEN_WORDING[NOT_FENCED]}`;
+      return `the writers of namespace ${namespace} in zone ${before.zone} may still be running`;
     }
     compares.push(atRevision(key, grantedAt));
   }

@@ -26,7 +26,6 @@ export function distributionDuties(deps: DistributionDependencies): readonly Dut
     {
       ...controllerDuty(runOnceStatusController(store), objects),
       need,
-      levelFeature: 'zone-reports',
     },
     zoneFailoverDuty(deps),
   ];

@@ -1,6 +1,6 @@
 // Allocates aliases for the pods that other zones report behind a headless Service, and releases them. Pure.
 
-import { atRevision, hasLevelFeature, prefixEnd } from '../../../../consensus/index.ts';
+import { atRevision, prefixEnd } from '../../../../consensus/index.ts';
 import type { Compare, Operation, StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { spreadOf } from '../../../objects/federation/charter.ts';
@@ -159,8 +159,6 @@ function writeAliases(
   };
 }
 
-const NOT_UPGRADED =
-  'pods of other zones have no DNS names in this zone: run skein upgrade finish in this zone';
 const OVER_BUDGET = `some pods of other zones have no DNS names in this zone: the aliases of a namespace may have ${NAMESPACE_PORTS_LIMIT} ports and an eighth of the Service range; use fewer pods or ports behind headless Services`;
 
 export function planAliases(
@@ -172,8 +170,7 @@ export function planAliases(
   const key = aliasesKey(namespace, name);
   const service = view.get('Service', namespace, name);
   const reported = service ? reportedPods(service, records) : { wanted: [], problems: [] };
-  const isEnabled = hasLevelFeature(records, 'zone-endpoints');
-  const wanted = isEnabled ? withinBudget(reported.wanted, records, namespace, name) : [];
+  const wanted = withinBudget(reported.wanted, records, namespace, name);
   const uid = service?.metadata.uid ?? '';
   const old = aliasesOf(records, namespace, name) ?? { uid, aliases: [] };
   const ids = new Set(old.uid === uid ? wanted.map(idOf) : []);
@@ -186,8 +183,7 @@ export function planAliases(
   }
   const changes = addAliases(view, records, service, wanted, old.aliases);
   const isShort = changes.isFull || wanted.length < reported.wanted.length;
-  const shortage = isEnabled ? OVER_BUDGET : NOT_UPGRADED;
-  const notes = [...reported.problems, ...(isShort ? [shortage] : [])].map((message): Note => ({
+  const notes = [...reported.problems, ...(isShort ? [OVER_BUDGET] : [])].map((message): Note => ({
     kind: 'Service',
     about: service,
     type: 'Warning',
@@ -197,6 +193,6 @@ export function planAliases(
   return {
     ...writeAliases(records, key, uid, changes),
     notes,
-    requeueAfterMs: isShort && isEnabled ? FULL_RETRY_MS : undefined,
+    requeueAfterMs: isShort ? FULL_RETRY_MS : undefined,
   };
 }

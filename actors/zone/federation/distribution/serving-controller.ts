@@ -1,13 +1,7 @@
 // Reports to other zones which pods serve each spread Service here, and which claims have a volume here. It also gives
 // aliases to the pods that other zones report.
 
-import {
-  hasLevelFeature,
-  levelKey,
-  prefixEnd,
-  watchAlways,
-  watchKey,
-} from '../../../../consensus/index.ts';
+import { prefixEnd, watchAlways } from '../../../../consensus/index.ts';
 import type { Operation, Store, StoreView } from '../../../../consensus/index.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
@@ -61,9 +55,7 @@ function countsOf(
     ready,
     available: ready,
     ...(ready === 0 && draining > 0 && { draining }),
-    ...(hasLevelFeature(records, 'zone-endpoints') && {
-      endpoints: reportEndpoints(view, networkOf(records), service, slices),
-    }),
+    endpoints: reportEndpoints(view, networkOf(records), service, slices),
   };
 }
 
@@ -165,7 +157,6 @@ export const servingController = (store: Pick<Store, 'view' | 'watch'>): Control
   watchRecords: (view, concerned) => {
     const all = (): void => concerned(allKeys(view, store.view));
     const stops = [
-      watchKey(store, levelKey, all),
       watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
         events: (events) => {
           if (events.some(({ kv }) => kv.key === charterKey)) return all();

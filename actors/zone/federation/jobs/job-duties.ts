@@ -40,6 +40,6 @@ export function jobDuties(deps: JobDependencies): readonly DutyDefinition[] {
         return () => stops.forEach((stop) => stop());
       },
     };
-    return { ...controllerDuty(controller, objects), need, levelFeature: 'jobs-anywhere' };
+    return { ...controllerDuty(controller, objects), need };
   });
 }

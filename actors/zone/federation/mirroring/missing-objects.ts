@@ -13,11 +13,7 @@ import type { StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject, ObjectKey, Stored } from '../../../kinds/kinds.ts';
 import { isConditionTrue } from '../../../kinds/meta/conditions.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
-import {
-  deletedUids,
-  recordsDeletions,
-  updateDeletionRecord,
-} from '../../../objects/federation/deletion-records.ts';
+import { deletedUids, updateDeletionRecord } from '../../../objects/federation/deletion-records.ts';
 import { readOrigin, runsElsewhere } from '../../../objects/federation/mirror-origins.ts';
 import type { MirrorOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { cronJobOf, namespaceOf, RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
@@ -135,7 +131,6 @@ function recordChanges(
   uids: readonly string[],
   living?: string,
 ): readonly Change[] {
-  if (!recordsDeletions(records)) return [];
   const all = [...deletedUids(records, key), ...uids].filter((uid) => uid !== living);
   return updateDeletionRecord(records, key, all).map((operation) => ({
     key: operation.key,

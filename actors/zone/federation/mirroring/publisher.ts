@@ -15,11 +15,7 @@ import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 import { SECRETS_PREFIX } from '../../../objects/store/sealing/sealing-store.ts';
 import { charterKey, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
-import {
-  deletedUids,
-  deletionsIn,
-  recordsDeletions,
-} from '../../../objects/federation/deletion-records.ts';
+import { deletedUids, deletionsIn } from '../../../objects/federation/deletion-records.ts';
 import { isOptionalKind } from '../../../objects/federation/mirrored-kinds.ts';
 import { kindsAgreedBy, kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import {
@@ -138,7 +134,7 @@ export async function publishToZone(
       .flatMap((prefix) => rangeOf(records, prefix))
       .filter((kv) => publishedValue(kv, view) !== undefined)
       .map((kv) => [kv.key, kv.modRevision, uidOf(kv, view)] as [string, number, string]);
-    const deleted = isHome && recordsDeletions(records) && [...deletionsIn(records, namespace)];
+    const deleted = isHome && [...deletionsIn(records, namespace)];
     synced.set(namespace, term);
     const placement = view.get('Placement', namespace, PLACEMENT_NAME);
     const known = isHome ? knownOf(records, namespace, zone) : { known: 0 };
@@ -166,7 +162,6 @@ export async function publishToZone(
 
   /** Call this in the turn in which the changes were read, so that the deletion records match them. */
   const changesMessage = (changes: Change[]): Extract<PublisherMessage, { type: 'changes' }> => {
-    if (!recordsDeletions(records)) return { type: 'changes', epoch, changes };
     const deleted = changes.flatMap(({ key: at }): [string, readonly string[]][] => {
       const key = parseStoreKey(at);
       const uids = key === undefined ? [] : deletedUids(records, key);

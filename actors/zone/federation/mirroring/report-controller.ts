@@ -1,13 +1,7 @@
 // Writes this zone's reports on each spread namespace: the kinds that it mirrors, what stays here, loaded images
 // and public addresses.
 
-import {
-  hasLevelFeature,
-  levelKey,
-  prefixEnd,
-  watchAlways,
-  watchPrefix,
-} from '../../../../consensus/index.ts';
+import { prefixEnd, watchAlways, watchPrefix } from '../../../../consensus/index.ts';
 import type { Store, StoreView } from '../../../../consensus/index.ts';
 import type { KubernetesObject } from '../../../kinds/kinds.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
@@ -55,7 +49,7 @@ function localObjectsOf(view: ObjectView, records: StoreView, namespace: string)
 /** The reports of a namespace that is no longer spread are deleted with its other records. */
 function reconcile(view: ObjectView, records: StoreView, namespace: string): Plan {
   const self = spreadOf(records, namespace)?.self;
-  if (self === undefined || !hasLevelFeature(records, 'namespace-reports')) return NO_PLAN;
+  if (self === undefined) return NO_PLAN;
   const kinds = [kindsReport, supportedKinds(view)] as const;
   // What stays here depends on the reported kinds, so those are written first.
   const reports = [
@@ -67,7 +61,7 @@ function reconcile(view: ObjectView, records: StoreView, namespace: string): Pla
           [localReport, localObjectsOf(view, records, namespace)],
           [imagesReport, reportedImages(view, records, namespace)],
           [registriesReport, reportedRegistries(view, records, namespace)],
-          [addressesReport, reportedAddresses(view, records, namespace)],
+          [addressesReport, reportedAddresses(view, namespace)],
         ] as const)),
   ];
   const success = reports.flatMap(([report, content]) =>
@@ -126,7 +120,7 @@ export const reportController = (store: Pick<Store, 'view' | 'watch'>): Controll
           skipped: all,
         });
       const stops = [
-        ...[charterKey, levelKey, imageSettingsKey, LOADED_PREFIX].map((prefix) =>
+        ...[charterKey, imageSettingsKey, LOADED_PREFIX].map((prefix) =>
           watchPrefix(store, prefix, all),
         ),
         watch(ALL_COUNTS_PREFIX, kindsReport.namespaceOf),

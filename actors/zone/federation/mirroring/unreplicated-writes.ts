@@ -7,7 +7,7 @@ import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { isMirrorable } from '../../../objects/federation/mirrored-kinds.ts';
 import { originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
-import { deletedUids, recordsDeletions } from '../../../objects/federation/deletion-records.ts';
+import { deletedUids } from '../../../objects/federation/deletion-records.ts';
 import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
 import type { Change } from './change-stream.ts';
 import { rangesOf, type Takeover } from './former-home.ts';
@@ -77,9 +77,7 @@ export function findUnreplicatedWrites(
     const changed = [...now.values()].filter((kv) => kv.modRevision > known && isOurs(kv));
     // Once the objects are mirrors, a missing one was deleted by the new home zone.
     const deletable = lostAt === Infinity ? [...(then?.values() ?? [])] : [];
-    const deleted = deletable
-      .filter((kv) => !now.has(kv.key) && isOurs(kv))
-      .filter((kv) => !recordsDeletions(records) || isRecorded(kv));
+    const deleted = deletable.filter((kv) => !now.has(kv.key) && isOurs(kv) && isRecorded(kv));
     return [...changed, ...deleted].flatMap(({ key }) => {
       const [old, next] = [then?.get(key), now.get(key)].map((kv) => kv && view.parsed(kv));
       if (
@@ -97,7 +95,7 @@ export function findUnreplicatedWrites(
         after: shown(kind, next),
         revisions: { before: known, after: records.revision() },
         ...(old === undefined && now.get(key)!.createRevision > known && { isNew: true }),
-        ...(next === undefined && recordsDeletions(records) && { isRecorded: true }),
+        ...(next === undefined && { isRecorded: true }),
       };
       return [{ key: unreplicatedPrefix + key, revision: 0, value: JSON.stringify(edit) }];
     });

@@ -4,7 +4,6 @@
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { recordsDeletions } from '../../../objects/federation/deletion-records.ts';
 import { isMirrorable } from '../../../objects/federation/mirrored-kinds.ts';
 import { zoneThatEnded } from '../../../objects/federation/primary-record.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
@@ -19,8 +18,7 @@ export function outdatedClaimOf(
   const { namespace = '', name = '' } = volume.spec?.claimRef ?? {};
   const id = volume.metadata.name;
   const claim = view.get('PersistentVolumeClaim', namespace, name);
-  // A leader of an earlier release would refuse the deletion.
-  if (!recordsDeletions(records) || isStandby(volume)) return undefined;
+  if (isStandby(volume)) return undefined;
   if (claim?.spec?.volumeName !== id || isEnding(claim)) return undefined;
   const isEnded = zoneThatEnded(records, namespace, id) !== undefined;
   return isEnded && !isMirrorable('PersistentVolumeClaim', claim) ? claim : undefined;

@@ -1,6 +1,6 @@
 // What the primary zone records in the charter: its volumes, their standby, automatic failover, and an evacuation. Pure.
 
-import { hasLevelFeature, levelWith, type StoreView } from '../../../../consensus/index.ts';
+import { levelWith, type StoreView } from '../../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../../mesh/index.ts';
 import type { ObjectKey, Stored } from '../../../kinds/kinds.ts';
 import { maxDataLossMs } from '../../../kinds/skein/placement-fields.ts';
@@ -107,9 +107,9 @@ function claimsOf(facts: PrimaryFacts, listed: PrimaryRecord['claims']): Primary
     view.get('PersistentVolume', '', claim.id) === undefined &&
     isOfDeletedClaim(records, { namespace, name }, claim);
   const claims = new Map(Object.entries(listed).filter((entry) => !isOver(entry)));
-  const mayBeLeftBehind =
-    hasLevelFeature(records, 'partial-failover') &&
-    zones.every(({ report }) => (report?.level ?? 0) >= levelWith('partial-failover'));
+  const mayBeLeftBehind = zones.every(
+    ({ report }) => (report?.level ?? 0) >= levelWith('partial-failover'),
+  );
   const isAddition = (name: string): boolean =>
     mayBeLeftBehind && Object.keys(listed).length > 0 && !Object.hasOwn(listed, name);
   const volumes = geoVolumesOf(view, namespace).filter(

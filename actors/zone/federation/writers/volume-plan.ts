@@ -1,7 +1,6 @@
 // The objects that a zone needs for its role: standby volumes, claims for unreplicated data, and no stray writers. Pure.
 
 import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
-import { hasLevelFeature } from '../../../../consensus/index.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import { isNodeReady } from '../../../kinds/core/node-status.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -253,9 +252,7 @@ function existingVolume(
   if (isStandby(volume) && isObsoleteStandby(facts, volume, claim !== undefined))
     return [deletionOf('PersistentVolume', volume, moment.nowMs)];
   const mayRelocate =
-    claim !== undefined &&
-    hasLevelFeature(records, 'partial-failover') &&
-    (isPrimary ? lacksData(claim) : standbysOf(primary!).includes(self));
+    claim !== undefined && (isPrimary ? lacksData(claim) : standbysOf(primary!).includes(self));
   const relocated = mayRelocate ? relocation(facts, primary!, volume) : [];
   if (isStandby(volume) || relocated.length > 0) return relocated;
   const isSpread = spreadOf(records, namespace) !== undefined;

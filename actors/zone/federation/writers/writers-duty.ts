@@ -83,7 +83,6 @@ export const writersDuty = (deps: WritersDependencies): DutyDefinition => ({
     PersistentVolumeClaim: ['create', 'delete'],
     Pod: ['delete'],
   },
-  levelFeature: 'geo-volumes',
   need: {
     exists: () => namespacesOf(deps).size > 0,
     watch: (changed) => watchNamespaces(deps, changed),

@@ -202,7 +202,6 @@ export function rulesDuty(deps: RuleDependencies): DutyDefinition {
   return {
     name: RULES_DUTY,
     writes: {},
-    levelFeature: 'namespace-alerts',
     isMovable: true,
     need: {
       exists: () =>

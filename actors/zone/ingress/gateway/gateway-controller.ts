@@ -1,7 +1,7 @@
 // The Gateway controller: bootstraps the GatewayClass `skein`, maintains the status of Gateways, classes and routes,
 // and records claims.
 
-import { absentKey, levelKey, watchKey, type StoreView } from '../../../../consensus/index.ts';
+import { absentKey, type StoreView } from '../../../../consensus/index.ts';
 import { randomUuid } from '../../../../runtime/index.ts';
 import type { KindId, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
@@ -32,7 +32,7 @@ import { NO_PLAN } from '../../duties/controller.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { GATEWAY_DUTY, planClaims } from '../claim-recording.ts';
-import { TABLE, withRouteTable } from '../table-keys.ts';
+import { withRouteTable } from '../table-keys.ts';
 import { networkRecord } from '../../../objects/routing/zone-network.ts';
 import { awaitsService } from './gateway-service-controller.ts';
 import { classStatus, gatewayStatus, routeStatus } from './gateway-status.ts';
@@ -205,12 +205,10 @@ export function gatewayController(
     ],
     keysOf,
     watchRecords: (view, concerned) => {
-      const raised = (): void => concerned([TABLE]);
       const stops = [
         ports.watch(() => concerned(allKeys(view))),
         remote.watch(() => concerned(keysOfKind(view, 'Gateway'))),
         networkRecord.watch(store, () => concerned(keysOfKind(view, 'Gateway'))),
-        watchKey(store, levelKey, raised),
       ];
       return () => stops.forEach((stop) => stop());
     },

@@ -1,6 +1,6 @@
 // Records an administrator's request to rotate the certificate authority, and reports the rotation's progress.
 
-import { hasLevelFeature, unchangedKey, type Store } from '../../../../consensus/index.ts';
+import { unchangedKey, type Store } from '../../../../consensus/index.ts';
 import type { Mesh, PeerId } from '../../../../mesh/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { Behalf } from '../../../objects/store/write-origin.ts';
@@ -66,11 +66,6 @@ export async function requestRotation(
   const { view, transact } = deps.store;
   const cluster = clusterRecord.read(view);
   if (requested === 'begin' && cluster?.next !== undefined) return ok(undefined);
-  if (!hasLevelFeature(view, 'new-authority')) {
-    const sentence =
-      'peers of an older version do not support rotation: upgrade all peers, then run `skein upgrade finish`';
-    return failed(new SkeinError('forbidden', sentence));
-  }
   if (requested === 'finish') {
     const refusal = whyNotFinished(cluster, deps);
     if (refusal !== undefined) return failed(new SkeinError('forbidden', refusal));

@@ -146,7 +146,6 @@ export const tokenSecretDuty = (deps: TokenSecretDependencies): DutyDefinition =
     mayBeTokenSecret(deps.objects.view.get('Secret', namespace, name))
       ? undefined
       : `the duty ${NAME} writes only Secrets that hold a ServiceAccount's token`,
-  levelFeature: 'token-secrets',
   need: needOf(deps.objects.view),
   spawn: (spawn, lock) =>
     spawnQueue(spawn, workName(NAME, lock), tokenSecretQueue({ ...deps, lock })).ref,

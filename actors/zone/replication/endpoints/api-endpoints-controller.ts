@@ -18,7 +18,7 @@ import { SERVICE_LABEL } from '../../../objects/routing/service-slices.ts';
 import { DASHBOARD } from '../../../objects/users/published-host.ts';
 import { contentPlan } from '../access/namespace-content.ts';
 import type { Backend } from './endpoint.ts';
-import { serviceAsOwner, slicesOf, slicingPlan, type IsNameKnown } from './endpoints-controller.ts';
+import { serviceAsOwner, slicesOf, slicingPlan } from './endpoints-controller.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 
 /** The maximum number of peers listed as endpoints. More would be useless, since each connection tries only a few. */
@@ -91,7 +91,6 @@ function reconcileApiEndpoints(
   key: string,
   moment: Moment,
   records: Pick<StoreView, 'get'>,
-  isNameKnown: IsNameKnown,
   isAlwaysThere: boolean,
 ): Plan {
   const { namespace, name } = parseWorkKey(key);
@@ -114,7 +113,7 @@ function reconcileApiEndpoints(
     PEERS_LIMIT,
   );
   const slices = slicesOf(view, namespace, name);
-  return slicingPlan(serviceAsOwner(known, slices, isNameKnown), slices, backends, moment);
+  return slicingPlan(serviceAsOwner(known), slices, backends, moment);
 }
 
 /**
@@ -122,7 +121,6 @@ function reconcileApiEndpoints(
  */
 export const apiEndpointsController = (
   records: Pick<StoreView, 'get'>,
-  isNameKnown: IsNameKnown,
   isAlwaysThere: boolean,
 ): Controller => ({
   name: 'api-endpoints',
@@ -137,5 +135,5 @@ export const apiEndpointsController = (
   },
   allKeys: () => KEYS,
   reconcile: (view, key, moment) =>
-    reconcileApiEndpoints(view, key, moment, records, isNameKnown, isAlwaysThere),
+    reconcileApiEndpoints(view, key, moment, records, isAlwaysThere),
 });

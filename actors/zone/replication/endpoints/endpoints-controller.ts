@@ -29,11 +29,8 @@ const HEADLESS_LABEL = 'service.kubernetes.io/headless';
 /** Other programs recognise the slices of this controller by this name, which Kubernetes uses too. */
 const MANAGER = 'endpointslice-controller.k8s.io';
 
-/** The manager name that peers of the first release used. They recognise their slices only by this name. */
+/** The manager name in slices that were stored at format level 1. The controller relabels them. */
 const FORMER_MANAGER = 'endpoints.skein.dev';
-
-/** Whether all peers of the zone recognise slices by the new manager name. Older peers would not update such slices. */
-export type IsNameKnown = () => boolean;
 
 const managerOf = ({ metadata }: Stored<'EndpointSlice'>): string | undefined =>
   metadata.labels?.[MANAGED_BY_LABEL];
@@ -52,14 +49,9 @@ export interface SliceOwner {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-/** Makes a Service the owner of its slices. Slices that already have the new manager name keep it. */
-export function serviceAsOwner(
-  service: Stored<'Service'>,
-  slices: readonly Stored<'EndpointSlice'>[],
-  isNameKnown: IsNameKnown,
-): SliceOwner {
+/** Makes a Service the owner of its slices. */
+export function serviceAsOwner(service: Stored<'Service'>): SliceOwner {
   const { name, namespace, labels } = service.metadata;
-  const isPresent = slices.some((slice) => managerOf(slice) === MANAGER) || isNameKnown();
   return {
     reference: controllerReference('Service', service),
     namespace,
@@ -67,7 +59,7 @@ export function serviceAsOwner(
     labels: {
       ...labels,
       [SERVICE_LABEL]: name,
-      [MANAGED_BY_LABEL]: isPresent ? MANAGER : FORMER_MANAGER,
+      [MANAGED_BY_LABEL]: MANAGER,
       ...(service.spec?.clusterIP === 'None' ? { [HEADLESS_LABEL]: '' } : {}),
     },
   };
@@ -125,12 +117,7 @@ export const removals = (gone: readonly Stored<'EndpointSlice'>[]): ObjectWrite[
   gone.map((object) => ({ type: 'delete', kind: 'EndpointSlice', object }));
 
 /** Reconciles one Service. */
-function reconcileEndpoints(
-  view: ObjectView,
-  key: string,
-  moment: Moment,
-  isNameKnown: IsNameKnown,
-): Plan {
+function reconcileEndpoints(view: ObjectView, key: string, moment: Moment): Plan {
   const { namespace, name } = parseWorkKey(key);
   const service = view.get('Service', namespace, name);
   const slices = slicesOf(view, namespace, name);
@@ -147,7 +134,7 @@ function reconcileEndpoints(
       (address) => backendOf(service, pod, node, address) ?? [],
     );
   });
-  return slicingPlan(serviceAsOwner(service, slices, isNameKnown), slices, backends, moment);
+  return slicingPlan(serviceAsOwner(service), slices, backends, moment);
 }
 
 const typeOf = ({ addresses }: Endpoint): IpFamily => familyOf(addresses[0] ?? '');
@@ -228,11 +215,11 @@ function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   return service === undefined ? [] : [workKey(namespace, service)];
 }
 
-export const endpointsController = (isNameKnown: IsNameKnown): Controller => ({
+export const endpointsController: Controller = {
   name: 'endpoints',
   writes: { EndpointSlice: ['create', 'update', 'delete'] },
   kinds: ['Service', 'Pod', 'EndpointSlice'],
   keysOf,
   allKeys: (view) => workKeys(view, 'Service'),
-  reconcile: (view, key, moment) => reconcileEndpoints(view, key, moment, isNameKnown),
-});
+  reconcile: reconcileEndpoints,
+};

@@ -67,7 +67,6 @@ const temporaryCollector: Controller = {
 
 export const temporaryCollectorDuty = (objects: Objects): DutyDefinition => ({
   ...controllerDuty(temporaryCollector, objects),
-  levelFeature: 'maintenance-records',
   need: {
     exists: () => temporaryKeys(objects.view).length > 0,
     watch: (changed) =>

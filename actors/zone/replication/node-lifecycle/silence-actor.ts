@@ -4,7 +4,7 @@
 //   peer suspected --> kernel probed each second --> node lost: result written on the Node
 //   a pod's wait is over, within the rate limit --> duration written on the Node --> eviction controller deletes
 
-import { hasLevelFeature, type Store } from '../../../../consensus/index.ts';
+import type { Store } from '../../../../consensus/index.ts';
 import type { Member, Mesh } from '../../../../mesh/index.ts';
 import { unreachable, type Actor, type Context } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
@@ -153,7 +153,6 @@ function* check(state: SilenceState, ctx: SilenceContext): Generator<void> {
     if (node === undefined || (member === undefined && !isLost(node))) continue;
     const unreachable = known.get(name) ?? newUnreachableNode(node);
     nodes.set(name, unreachable);
-    if (!hasLevelFeature(store.view, 'eviction-policy')) continue;
     if (checkNode(state, node, unreachable, member, ctx)) isWaiting = true;
     if (nodes.size % NODES_PER_STEP !== 0) continue;
     yield;

@@ -3,12 +3,7 @@
 //   created --> its ranges are in the record, which all machines watch
 //   deleted --> closed, until the last Service with an address in it is gone --> removed from the record, and deleted
 
-import {
-  atRevision,
-  hasLevelFeature,
-  prefixEnd,
-  type StoreView,
-} from '../../../../consensus/index.ts';
+import { atRevision, prefixEnd, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { withCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
@@ -21,14 +16,13 @@ import { contains, doOverlap, familyOf } from '../../../objects/routing/range-ru
 import { networkOf } from '../../../objects/routing/zone-network.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { addressKey } from '../../../objects/routing/service-addresses.ts';
-import { NO_PLAN, type Moment, type Plan } from '../../duties/controller.ts';
+import type { Moment, Plan } from '../../duties/controller.ts';
 
 /** The same name as in Kubernetes. */
 const FINALIZER = 'networking.k8s.io/service-cidr-finalizer';
 const OWN = 'kubernetes';
 /** The polling interval while a range is closed, because this controller is not notified when Services are deleted. */
 const CHECK_INTERVAL_MS = 5_000;
-const LEVEL_CHECK_INTERVAL_MS = 30_000;
 /**
  * The shortest and longest prefix length. Beyond them a range has more addresses than can be used, or too few for one
  * Service.
@@ -90,8 +84,6 @@ export function reconcileAddedRange(
   name: string,
   { nowMs }: Moment,
 ): Plan {
-  if (!hasLevelFeature(records, 'networks'))
-    return untilUpgraded(view.get('ServiceCIDR', '', name), nowMs);
   const all = view
     .list('ServiceCIDR')
     .filter((one) => one.metadata.name !== OWN && problemOf(one, records, view) === undefined);
@@ -118,17 +110,6 @@ export function reconcileAddedRange(
     writes: sameValue(next, known) ? [] : [{ type: 'update', kind: 'ServiceCIDR', object: next }],
     also,
     ...(held.length > 0 && { requeueAfterMs: CHECK_INTERVAL_MS }),
-  };
-}
-
-/** A peer of an older release would refuse the record, and would not route the range. */
-function untilUpgraded(known: Range | undefined, nowMs: number): Plan {
-  if (known === undefined) return NO_PLAN;
-  const problem = 'some peers run an older release: upgrade them, then run skein upgrade finish';
-  const next = shown(known, problem, [], nowMs);
-  return {
-    writes: sameValue(next, known) ? [] : [{ type: 'update', kind: 'ServiceCIDR', object: next }],
-    requeueAfterMs: LEVEL_CHECK_INTERVAL_MS,
   };
 }
 

@@ -26,5 +26,5 @@ export const addressingDuties = (
     podRangeController(store, membership),
     loadBalancerController(store, createPortWatch(store, objects.view), ownPorts, remote),
   ].map((controller) => controllerDuty(controller, objects)),
-  { ...controllerDuty(virtualIpController(store.view), objects), levelFeature: 'virtual-ips' },
+  controllerDuty(virtualIpController(store.view), objects),
 ];

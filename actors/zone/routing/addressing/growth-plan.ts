@@ -1,6 +1,6 @@
 // Plans the write that adds a pod range to the zone, avoiding every address that the zone knows to be in use. Pure.
 
-import { hasLevelFeature, type StoreView } from '../../../../consensus/index.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
@@ -20,9 +20,6 @@ export function growPodRanges(
 ): Result<NonNullable<Plan['also']>> {
   const network = networkOf(records);
   if (!growsPodRanges(network)) return refuse('automatic growth is off (--grow-pod-ranges)');
-  if (!hasLevelFeature(records, 'pod-range-growth')) {
-    return refuse('ranges grow automatically only after skein upgrade finish');
-  }
   // Pod addresses never cross zones, so only the machines of federated zones matter, and not their pod ranges.
   const ofZones = Object.values(charterOf(records)?.zones ?? {}).flatMap(({ addresses }) =>
     addresses.map((address) => address.replace(/:\d+$/, '')),

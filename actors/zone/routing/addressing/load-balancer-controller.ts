@@ -8,14 +8,7 @@
 // It also records the order in which ports of machines are claimed, and notifies claimants that have to wait.
 
 import type { LoadBalancerIngress, Node, Service } from 'kubernetes-types/core/v1.d.ts';
-import {
-  hasLevelFeature,
-  levelKey,
-  prefixEnd,
-  unchangedKey,
-  watchAlways,
-  watchKey,
-} from '../../../../consensus/index.ts';
+import { prefixEnd, unchangedKey, watchAlways } from '../../../../consensus/index.ts';
 import type {
   Compare,
   Operation,
@@ -149,9 +142,7 @@ function shareOf(
       if (holder === key) break;
       const { namespace, name } = parseWorkKey(holder);
       const other = view.get('Service', namespace, name);
-      const why = hasLevelFeature(records, 'shared-addresses')
-        ? other && sharingProblem(service!, other)
-        : 'addresses can be shared after skein upgrade finish';
+      const why = other && sharingProblem(service!, other);
       if (why !== undefined) return `belongs to ${holder} (${why})`;
     }
     return undefined;
@@ -327,11 +318,9 @@ export const loadBalancerController = (
         type !== 'delete' && kv.createRevision === kv.modRevision;
       if (!events.every(isNew)) concerned(waiting(view));
     };
-    const reorder = (): void => concerned([ORDER, ...waiting(view)]);
     const stops = [
       ports.watch(() => concerned([ORDER, CONFLICTS, ...balanced(view).map(keyOf)])),
       remote.watch(changed),
-      watchKey(store, levelKey, reorder),
       networkRecord.watch(store, changed),
       charterRecord.watch(store, changed),
       watchAlways(store, poolPrefix, prefixEnd(poolPrefix), { events: freed, skipped: changed }),

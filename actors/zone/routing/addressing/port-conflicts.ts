@@ -2,7 +2,7 @@
 // status. Pure.
 
 import type { LoadBalancerIngress } from 'kubernetes-types/core/v1.d.ts';
-import { atRevision, hasLevelFeature, type StoreView } from '../../../../consensus/index.ts';
+import { atRevision, type StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
 import { LOAD_BALANCER_DUTY } from '../../../objects/routing/address-pool.ts';
@@ -18,7 +18,7 @@ import {
 import type { PortTable } from '../../../objects/routing/port-table.ts';
 import { reservedAddresses } from '../../../objects/routing/reserved-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { NO_PLAN, type Moment, type Note, type Plan } from '../../duties/controller.ts';
+import type { Moment, Note, Plan } from '../../duties/controller.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 
 /** The most Events in one transaction; the rest follows after the interval. */
@@ -26,7 +26,6 @@ const NOTES_LIMIT = 50;
 const NOTES_INTERVAL_MS = 1_000;
 
 export function planPortOrder(table: PortTable, records: StoreView, nowMs: number): Plan {
-  if (!hasLevelFeature(records, 'port-order')) return NO_PLAN;
   const stored = portOrderRecord.read(records);
   const next = nextPortOrder(table.tickets, stored, nowMs);
   const hasReleased = Object.values(next).some(({ releasedAtMs }) => releasedAtMs !== undefined);

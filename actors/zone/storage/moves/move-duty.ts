@@ -41,7 +41,6 @@ export function volumeMovesDuty(
   };
   return {
     ...controllerDuty(controller, objects),
-    levelFeature: 'volume-moves',
     need: {
       exists: () => keysIn().length > 0,
       watch: (changed) => moveRecords.watch(store, changed),

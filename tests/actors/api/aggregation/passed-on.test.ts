@@ -7,7 +7,6 @@ import { createServer, type Server } from 'node:https';
 import { connect, type AddressInfo } from 'node:net';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import type { JsonObject } from '../../../../actors/api/request/json-object.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../../consensus/index.ts';
 import { ok } from '../../../../runtime/index.ts';
 import { createAuthority, type TestAuthority } from '../certificates.ts';
 import { createHttpsFixture, type HttpsFixture } from '../http/https-fixture.ts';
@@ -33,9 +32,6 @@ describe('an extension API server', () => {
 
   beforeEach(async () => {
     https = await createHttpsFixture();
-    const { store } = https.fixture;
-    const level = { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) } as const;
-    await store.transact({ compare: [], success: [level] });
     [authority, proxies] = await Promise.all([createAuthority(), createAuthority()]);
     const serving = await authority.issue('CN=birds', 'server', ['birds.default.svc']);
     const client = await proxies.issue('CN=front-proxy-client', 'client');

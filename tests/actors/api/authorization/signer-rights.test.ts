@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { createPodKey } from '../../../../actors/node/containers/volumes/node-pod-keys.ts';
-import { NEWEST_LEVEL, raiseLevel } from '../../../../consensus/index.ts';
 import {
   answer,
   createAuthority,
@@ -16,7 +15,6 @@ const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 
 async function newestZone(): Promise<Fixture> {
   const fixture = await createFixture({ roles: true });
-  fixture.store.apply(raiseLevel(fixture.store.view, NEWEST_LEVEL));
   return fixture;
 }
 

@@ -4,7 +4,6 @@ import assert from 'node:assert/strict';
 import { createFlowOrder } from '../../../../actors/api/flow/flow-order.ts';
 import { attributesOf } from '../../../../actors/api/authorization/attributes.ts';
 import { parseRoute } from '../../../../actors/api/request/route.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../../consensus/index.ts';
 import { createFixture } from '../api-fixture.ts';
 
 const FLOW = '/apis/flowcontrol.apiserver.k8s.io/v1';
@@ -13,8 +12,6 @@ const AUTHENTICATED = 'system:authenticated';
 
 const setUp = async () => {
   const fixture = await createFixture();
-  const level = { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) } as const;
-  await fixture.store.transact({ compare: [], success: [level] });
   const order = createFlowOrder(fixture.options.objects.view);
   const placeOf = (name: string, groups: readonly string[], path: string, limit = '500') => {
     const route = parseRoute('GET', path, new URLSearchParams());

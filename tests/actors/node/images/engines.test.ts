@@ -12,7 +12,6 @@ import { openLoopbackImageServer } from '../../../../actors/node/images/loopback
 import { openImages, type SharedImages } from '../../../../actors/node/images/open-images.ts';
 import { imageSettingsKey } from '../../../../actors/objects/images/image-settings.ts';
 import type { ImageStore } from '../../../../actors/objects/images/image-store.ts';
-import { levelKey } from '../../../../consensus/index.ts';
 import {
   createRingLogger,
   createSystemClock,
@@ -102,7 +101,6 @@ describe('the images of two machines', function () {
     };
     const put = (key: string, value: string): void =>
       void store.apply({ compare: [], success: [{ type: 'put', key, value }] });
-    put(levelKey, '3');
     put(imageSettingsKey, JSON.stringify({ mirrors }));
   });
   after(async () => {

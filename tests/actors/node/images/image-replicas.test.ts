@@ -15,7 +15,6 @@ import { type Client, type Request, withApi } from '../../../../cli/client/clien
 import { blobOf, type ArchivedImage } from '../../../../cli/images/image-archive.ts';
 import { listLoadedImages, unloadImage, uploadImage } from '../../../../cli/images/image-upload.ts';
 import { refused } from '../../../../cli/shell/failure.ts';
-import { levelKey } from '../../../../consensus/index.ts';
 import { createSystemClock, failed, ok, SkeinError, unwrap } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { createMemoryMeshes } from './memory-meshes.ts';
@@ -36,7 +35,6 @@ function imageOf(version: string): ArchivedImage {
 /** Peers without the replication actor, so that only the upload's own requests copy blobs. */
 async function openZone(directory: string, names: readonly string[], engineWithBase?: string) {
   const store = createMemoryStore();
-  store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: '2' }] });
   const clock = createSystemClock();
   const meshes = createMemoryMeshes(names);
   const requests: string[] = [];

@@ -1,6 +1,5 @@
 // The store of the zone paris, in a federation of three zones with a delegated domain.
 
-import { levelKey } from '../../../../consensus/index.ts';
 import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';
 import type { DelegatedDomain } from '../../../../actors/objects/global-dns/delegated-domain.ts';
 import type { ZoneEndpoint } from '../../../../actors/objects/global-dns/domains.ts';
@@ -42,7 +41,6 @@ export function federatedStore(
   const records = {
     [charterKey]: JSON.stringify(charter),
     [ownZoneKey]: 'paris',
-    [levelKey]: '3',
     ...more,
   };
   const store = createMemoryStore();

@@ -9,7 +9,6 @@ import {
 } from '../../../../actors/objects/global-dns/public-addresses.ts';
 import { publicAddressesOf } from '../../../../cli/machines/host/address-flags.ts';
 import type { Arguments } from '../../../../cli/shell/flags.ts';
-import { levelKey } from '../../../../consensus/index.ts';
 import { viewOf } from '../view-of.ts';
 import { federatedStore } from './federated-store.ts';
 
@@ -53,11 +52,10 @@ describe('public addresses', () => {
     }
   });
 
-  it('are reported only by their own zone, from format level 3 on', () => {
-    assert.deepEqual(reportedAddresses(view, federatedStore().view, 'shop'), {
+  it('are reported only by their own zone', () => {
+    assert.deepEqual(reportedAddresses(view, 'shop'), {
       'Ingress/web': [OWN],
     });
-    assert.deepEqual(reportedAddresses(view, federatedStore({ [levelKey]: '2' }).view, 'shop'), {});
   });
 
   it('count while their zone is reachable and not evacuated', () => {

@@ -49,7 +49,7 @@ async function drainWithoutResponses(lost: number): Promise<readonly string[]> {
       deployment: () => undefined,
       claim: () => undefined,
       unplaceable: () => [],
-      surge: undefined,
+      mayMark: () => false,
     }),
     perform: (action, maintenance) =>
       action.type === 'evict'

@@ -15,7 +15,7 @@ describe('a user with several roles', () => {
   let sam: string;
   let bea: string;
   beforeEach(async () => {
-    ({ paris, office } = await startUserZones(4));
+    ({ paris, office } = await startUserZones());
     sam = await paris.join({ user: 'sam', role: 'admin', namespace: 'shop' });
     bea = await paris.join({ user: 'bea', role: 'admin', namespace: 'blog' });
   });
@@ -138,16 +138,9 @@ describe('a user with several roles', () => {
     assert.deepEqual(await codesOf(anna), [401, 401]);
   });
 
-  it('gets no second role in a namespace, and none without a namespace or below format level 4', async () => {
+  it('gets no second role in a namespace, and none without a namespace', async () => {
     await paris.join(IN_SHOP);
     for (const namespace of ['shop', 'none', ''])
       assert.equal((await invite(ADMIN, { ...ADD_BLOG, namespace })).code, 400);
-    ({ paris } = await startUserZones(3));
-    await paris.join(IN_SHOP);
-    assert.match((await invite(ADMIN, ADD_BLOG)).message, /skein upgrade finish/);
-    assert.doesNotMatch(
-      JSON.stringify(paris.store.view.range('/skein/users/', '/skein/users0')),
-      /linkedBy|peers|addedRoles/,
-    );
   });
 });

@@ -353,12 +353,4 @@ describe('invited users', () => {
     const { message } = await paris.call(String(status['token']), 'GET', '/api');
     assert.match(message, /^the token expired on 2026-11-22T13:00:00Z: .*`skein create token`/);
   });
-
-  it('need format level 3, below which API tokens work as before and store nothing', async () => {
-    ({ paris } = await startUserZones(2));
-    assert.match((await tryInvite(ADMIN, ANNA)).message, /skein upgrade finish/);
-    const { status } = await paris.call(ADMIN, 'POST', `${SKEIN}/bearertokens`, {});
-    assert.equal(await codeOf(String(status['token']), '/api'), 200);
-    assert.deepEqual(recordsUnder(paris.store.view, usersRoot), []);
-  });
 });

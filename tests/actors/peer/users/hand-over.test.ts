@@ -18,7 +18,7 @@ describe("the hand-over of a browser's login", () => {
   let paris: UserZone;
   let token: string;
   beforeEach(async () => {
-    ({ paris } = zones = await startUserZones(4));
+    ({ paris } = zones = await startUserZones());
     token = await paris.join(ANNA);
     await zones.clock.advance(10 * MINUTE_MS);
   });

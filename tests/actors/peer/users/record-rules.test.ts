@@ -18,7 +18,7 @@ describe('the write rules for users', () => {
   let record: UserRecord;
 
   beforeEach(async () => {
-    ({ paris } = await startUserZones(4));
+    ({ paris } = await startUserZones());
     const token = await paris.join({ user: 'sam', role: 'admin', namespace: 'shop' });
     await paris.join({ user: 'anna', role: 'view' });
     const groups = ['system:skein:admin:shop', 'system:skein:federated', 'system:authenticated'];

@@ -12,7 +12,6 @@ import {
 } from '../../../../actors/resources/pki/token-resource.ts';
 import { userAuthentication, usersFeature } from '../../../../actors/peer/users/feature.ts';
 import { issueBearerToken, readBearerToken } from '../../../../actors/zone/pki/bearer-token.ts';
-import { raiseLevel } from '../../../../consensus/index.ts';
 import { createActorSystem, createImmediateDispatcher, ok } from '../../../../runtime/index.ts';
 import { createTiedZones, type TiedZones } from '../../../mesh/federation/memory-federation.ts';
 import {
@@ -79,7 +78,7 @@ function signingPorts(clock: TestClock): Pick<TokenDependencies, 'createBearer'>
 
 async function startZone(
   name: string,
-  { links, clock, level }: { links: TiedZones; clock: TestClock; level: number },
+  { links, clock }: { links: TiedZones; clock: TestClock },
 ): Promise<UserZone> {
   const { store, options, json } = await createFixture({ roles: true });
   const charter = JSON.stringify(testCharter({ zones: { office: {}, paris: {} } }));
@@ -88,7 +87,6 @@ async function startZone(
     compare: [],
     success: records.map(([key, value]) => ({ type: 'put', key, value })),
   });
-  store.apply(raiseLevel(store.view, level));
   for (const namespace of ['shop', 'blog'])
     await json('POST', '/api/v1/namespaces', { metadata: { name: namespace } });
   const parts = { store, objects: options.objects, federation: links.of(name) };
@@ -145,8 +143,8 @@ async function startZone(
   return { store, options, call, invite, join };
 }
 
-export async function startUserZones(level = 3) {
-  const shared = { links: createTiedZones(['office', 'paris']), clock: createTestClock(), level };
+export async function startUserZones() {
+  const shared = { links: createTiedZones(['office', 'paris']), clock: createTestClock() };
   const [office, paris] = [await startZone('office', shared), await startZone('paris', shared)];
   return { ...shared, office, paris };
 }

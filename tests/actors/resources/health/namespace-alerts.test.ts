@@ -11,7 +11,7 @@ import { receiverRecords } from '../../../../actors/zone/health/receivers/namesp
 import type { Receiver } from '../../../../actors/zone/health/receivers/receiver.ts';
 import { silenceRecords } from '../../../../actors/zone/health/silences.ts';
 import { kubeconfigText } from '../../../../cli/client/kubeconfig/kubeconfig-text.ts';
-import { levelKey, type Operation } from '../../../../consensus/index.ts';
+import type { Operation } from '../../../../consensus/index.ts';
 import { createSystemClock, ok } from '../../../../runtime/index.ts';
 import { runAs, startApiServer, type ApiServer } from '../../../cli/api-server.ts';
 import { as } from '../../api/api-fixture.ts';
@@ -44,7 +44,6 @@ describe('the editor of a namespace', () => {
   const notified: Receiver[] = [];
   const apply = (operation: Operation): void =>
     void store.apply({ compare: [], success: [operation] });
-  const setLevel = (value: string): void => apply({ type: 'put', key: levelKey, value });
   const admin = async (line: string): Promise<string> => {
     const { out, err } = await api.skein(line.split(' '));
     return out + err;
@@ -63,7 +62,6 @@ describe('the editor of a namespace', () => {
   };
 
   before(async () => {
-    setLevel('4');
     const objects = createObjects(store);
     const clock = createSystemClock();
     const extras = alertResources(
@@ -227,12 +225,5 @@ describe('the editor of a namespace', () => {
       ],
       [true, false, false, false],
     );
-  });
-
-  it('stores no receiver or silence while a peer may run an earlier release', async () => {
-    setLevel('3');
-    assert.match(await bob('alerts to https://a.test --name late'), /skein upgrade finish/);
-    assert.match(await bob('alerts silence all --for 1h --why x'), /skein upgrade finish/);
-    assert.match(await bob('alerts rules'), /Slow +ignored[^]*skein upgrade finish/);
   });
 });

@@ -33,7 +33,6 @@ import {
 import { listArchitectures } from '../../../../cli/images/image-resource.ts';
 import { listLoadedImages, unloadImage, uploadImage } from '../../../../cli/images/image-upload.ts';
 import { asFailure } from '../../../../cli/shell/failure.ts';
-import { levelKey } from '../../../../consensus/index.ts';
 import { createSystemClock, ok } from '../../../../runtime/index.ts';
 import { startApiServer, type ApiServer } from '../../../cli/api-server.ts';
 import { ADMIN_TOKEN, deployment } from '../../api/api-fixture.ts';
@@ -87,7 +86,6 @@ describe('the images of a namespace', () => {
   beforeEach(async () => {
     directory = mkdtempSync(join(tmpdir(), 'skein-namespace-images-'));
     store = createMemoryStore();
-    store.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: '2' }] });
     loadedBlobs = createDiskLoadedBlobs(directory, 0);
     const mesh = createMemoryMeshes(['peer-1']).get('peer-1')!;
     const clock = createSystemClock();

@@ -15,7 +15,6 @@ const MACHINES = new Map<string, MachineTrash>([
   ['spacious', { type: 'known', fullProvisioners: [] }],
   ['full', { type: 'known', fullProvisioners: [LOCAL_PROVISIONER, REPLICATED_PROVISIONER] }],
   ['full-of-replicas', { type: 'known', fullProvisioners: [REPLICATED_PROVISIONER] }],
-  ['old', { type: 'earlier-release' }],
   ['off', { type: 'unknown' }],
 ]);
 
@@ -37,17 +36,17 @@ describe('the obstacle of the trash', () => {
   it('is that of the machine with the data, on the disk of its class', () => {
     assert.deepEqual(
       [...MACHINES.keys()].map((machine) => reasonOn([machine])),
-      [undefined, 'DiskFull', undefined, 'NoTrash', 'Unknown'],
+      [undefined, 'DiskFull', undefined, 'Unknown'],
     );
   });
 
   it('exists for a replicated volume only if no replica is known to be kept', () => {
     const provisioner = REPLICATED_PROVISIONER;
     assert.deepEqual(
-      ['spacious', 'full-of-replicas', 'old', 'off'].map((other) =>
+      ['spacious', 'full-of-replicas', 'off'].map((other) =>
         reasonOn(['full', other], { provisioner }),
       ),
-      [undefined, 'DiskFull', 'DiskFull', 'Unknown'],
+      [undefined, 'DiskFull', 'Unknown'],
     );
   });
 

@@ -6,7 +6,6 @@ import { controllerDuty } from '../../../../actors/zone/duties/controller-actor.
 import { NO_PLAN } from '../../../../actors/zone/duties/controller.ts';
 import { dutiesHeldBy } from '../../../../actors/zone/duties/duty.ts';
 import { DUTY_LEASE_MS } from '../../../../actors/zone/duties/lease-term.ts';
-import { levelKey } from '../../../../consensus/index.ts';
 import { createZone, type ZonePeer } from './zone.ts';
 
 const NAMES = ['a', 'b', 'c', 'd'];
@@ -23,11 +22,10 @@ function compete({ sit, objects, system, store, mesh }: ZonePeer): void {
 }
 
 /** The leader `a` takes all duties. Then the others join, and those in `competing` compete for duties. */
-async function grownZone(level: number, competing = NAMES) {
+async function grownZone(competing = NAMES) {
   const zone = createZone(1, NAMES);
   const [first, ...others] = zone.peers as [ZonePeer, ...ZonePeer[]];
   const held = (name: string): number => dutiesHeldBy(zone.memory.view, name).length;
-  zone.memory.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: `${level}` }] });
   zone.setLeader('a');
   for (const { name } of others) zone.setMember(name, 'dead');
   compete(first);
@@ -46,7 +44,7 @@ async function grownZone(level: number, competing = NAMES) {
 
 describe('the balancer of duties', () => {
   it('moves each duty once, one at a time, from the leader to the others, within seconds, and then writes nothing', async () => {
-    const { zone, held, writesDuring } = await grownZone(3);
+    const { zone, held, writesDuring } = await grownZone();
     assert.equal(await writesDuring(STABLE_MS - 1), 0);
     const before = zone.memory.view.revision();
     await zone.until(
@@ -64,7 +62,7 @@ describe('the balancer of duties', () => {
   });
 
   it('leaves each peer with one moment for the renewals of all its duties', async () => {
-    const { zone } = await grownZone(3);
+    const { zone } = await grownZone();
     await zone.run(LONG_MS);
     const { store, simulated } = zone.peers[1]!;
     const { keepLease } = store;
@@ -79,7 +77,7 @@ describe('the balancer of duties', () => {
   });
 
   it('moves nothing while the leader keeps changing', async () => {
-    const { zone, writesDuring } = await grownZone(3);
+    const { zone, writesDuring } = await grownZone();
     for (const leader of [...NAMES, ...NAMES]) {
       zone.setLeader(leader);
       assert.equal(await writesDuring(STABLE_MS / 2), 0);
@@ -87,13 +85,9 @@ describe('the balancer of duties', () => {
   });
 
   it('stops offering duties to peers that do not take them', async () => {
-    const { zone, held, writesDuring } = await grownZone(3, ['a', 'b']);
+    const { zone, held, writesDuring } = await grownZone(['a', 'b']);
     await zone.run(LONG_MS);
     assert.equal(held('a') + held('b'), DUTIES.length);
     assert.equal(await writesDuring(LONG_MS), 0);
-  });
-
-  it('moves nothing while the zone may have peers of release 0.2.0', async () => {
-    assert.equal(await (await grownZone(2)).writesDuring(LONG_MS), 0);
   });
 });

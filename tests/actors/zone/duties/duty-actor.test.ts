@@ -10,7 +10,6 @@ import {
 } from '../../../../actors/zone/duties/duty.ts';
 import { DUTY_LEASE_MS } from '../../../../actors/zone/duties/lease-term.ts';
 import { rendezvousOrder } from '../../../../actors/zone/duties/placement.ts';
-import { levelWith, raiseLevel } from '../../../../consensus/index.ts';
 import { failed, SkeinError, type Actor, type Result } from '../../../../runtime/index.ts';
 import { createZone, type Zone, type ZonePeer } from './zone.ts';
 
@@ -240,19 +239,17 @@ describe('duties/duty-actor', () => {
 });
 
 describe('a duty in a zone that lags', () => {
-  async function laggingScene(level: number): Promise<Scene> {
+  async function laggingScene(): Promise<Scene> {
     const scene = createScene();
     const { memory } = scene.zone;
-    await memory.transact(raiseLevel(memory.view, level));
     await scene.zone.run(500);
     memory.setStatus({ lagMs: 1_000 });
     return scene;
   }
   const lockOf = ({ memory }: Zone) => memory.view.get(dutyKey('test'))!;
-  const MOVES = levelWith('duty-lease-change');
 
   it('moves to a longer lease without interrupting its work, and outlasts a gap of 15 s', async () => {
-    const { zone, working, peer } = await laggingScene(MOVES);
+    const { zone, working, peer } = await laggingScene();
     const [before, work] = [lockOf(zone), [...working]];
     await zone.until('moved', () => lockOf(zone).lease !== before.lease);
     await zone.run(100);
@@ -265,7 +262,7 @@ describe('a duty in a zone that lags', () => {
   it('has one worker at most, at whichever step of a move its holder is cut off', async () => {
     for (const isShortening of [false, true]) {
       for (let stepMs = 0; stepMs < 10; stepMs++) {
-        const { zone, working, workers, peer } = await laggingScene(MOVES);
+        const { zone, working, workers, peer } = await laggingScene();
         const holder = peer(ORDER[0]!);
         if (isShortening) {
           await zone.run(10_000);
@@ -285,12 +282,5 @@ describe('a duty in a zone that lags', () => {
         await zone.until('taken over', isTakenOver, 700_000);
       }
     }
-  });
-
-  it('keeps its lease while a leader of release 0.2.0 could refuse the move', async () => {
-    const { zone } = await laggingScene(MOVES - 1);
-    const before = lockOf(zone);
-    await zone.run(30_000);
-    assert.deepEqual(lockOf(zone), before);
   });
 });

@@ -6,7 +6,6 @@ import { networkKey } from '../../../../actors/objects/routing/zone-network.ts';
 import type { CauseFinder } from '../../../../actors/zone/health/root-causes.ts';
 import type { Observations } from '../../../../actors/zone/health/symptoms/symptom.ts';
 import { urlSymptoms } from '../../../../actors/zone/health/url-symptoms.ts';
-import { levelKey } from '../../../../consensus/index.ts';
 import { recordsOf, viewOf } from '../../objects/view-of.ts';
 
 const PUBLISH = 'skein network set --publish-on all';
@@ -45,24 +44,19 @@ function explain(host: string, records: Readonly<Record<string, unknown>>): read
 }
 
 describe('the URL of a published port', () => {
-  const upgraded = { [levelKey]: '5' };
-
-  it('at a floating address leads to the setting, after an upgrade', () => {
+  it('at a floating address leads to the setting', () => {
     for (const host of ['10.0.0.100:8080', '10.0.0.100:30080']) {
-      assert.deepEqual(explain(host, upgraded), ['not-published', PUBLISH]);
+      assert.deepEqual(explain(host, {}), ['not-published', PUBLISH]);
       assert.deepEqual(explain(host, { [networkKey]: { publishOn: 'all' } }), ['url-path']);
     }
-    assert.deepEqual(explain('10.0.0.100:8080', { [levelKey]: '4' }).slice(1), [
-      `skein upgrade finish && ${PUBLISH}`,
-    ]);
   });
 
   it('at a reserved address names the setting, since packets may arrive at an anchor address', () => {
-    assert.deepEqual(explain('203.0.113.1:8080', upgraded), ['url-path', PUBLISH]);
+    assert.deepEqual(explain('203.0.113.1:8080', {}), ['url-path', PUBLISH]);
   });
 
   it("at the Node's address, or at that of no machine, does not", () => {
-    assert.deepEqual(explain('10.0.0.1:30080', upgraded), ['url-path']);
-    assert.equal(explain('10.0.0.101:8080', upgraded)[0], 'no-route');
+    assert.deepEqual(explain('10.0.0.1:30080', {}), ['url-path']);
+    assert.equal(explain('10.0.0.101:8080', {})[0], 'no-route');
   });
 });

@@ -1,7 +1,6 @@
 // The duties of a zone record claims across changes of their holder, and tell owners what is not served.
 
 import assert from 'node:assert/strict';
-import { levelKey } from '../../../../consensus/index.ts';
 import { CLAIMS_KEY, claimsKeyOf } from '../../../../actors/objects/ingress/claims.ts';
 import { formatRejections, readRejections } from '../../../../actors/objects/ingress/rejections.ts';
 import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
@@ -30,8 +29,8 @@ import type { TestObject } from '../../../stored-objects.ts';
 
 const moment = { nowMs: 1e9, random: createSeededRandom(1) };
 
-/** The controllers of a zone at a level, run until they have nothing to do. */
-function startZone(level: number, clock?: Clock) {
+/** The controllers of a zone, run until they have nothing to do. */
+function startZone(clock?: Clock) {
   const store = createMemoryStore();
   const { view } = createObjects(store);
   const write = (key: string, value: string): void =>
@@ -54,7 +53,6 @@ function startZone(level: number, clock?: Clock) {
       return { controller, queue, stops };
     });
   };
-  write(levelKey, String(level));
   classes().forEach(put);
   let running = start();
   const apply = (...objects: readonly TestObject[]): void => {
@@ -77,7 +75,6 @@ function startZone(level: number, clock?: Clock) {
     view,
     apply,
     table: createRouteWatch(store, view).table,
-    setLevel: (next: number) => write(levelKey, String(next)),
     restart: () => {
       running.forEach(({ stops }) => stops.forEach((stop) => stop()));
       running = start();
@@ -108,13 +105,10 @@ const nodeWith = (name: string, message: string): TestObject => ({
 describe('the claims of a zone', () => {
   const [shop, old] = [ingressOf('a/shop@9', ['x.org/']), ingressOf('b/old@1', ['own.org/'])];
 
-  it('are recorded from format level 3 on, and survive a move of the duty', () => {
-    const zone = startZone(2);
+  it('are recorded, and survive a move of the duty', () => {
+    const zone = startZone();
     // More namespaces than one transaction has room for.
     zone.apply(shop, old, ...times(150, (i) => ingressOf(`n${i}/one`, [`${i}.org/`])));
-    assert.equal(zone.store.view.count(CLAIMS_KEY, `${CLAIMS_KEY}0`), 0);
-    zone.setLevel(3);
-    zone.apply();
     assert.equal(zone.store.view.count(CLAIMS_KEY, `${CLAIMS_KEY}0`), 153);
     zone.restart();
     zone.apply(ingressOf('b/old@1', ['x.org/']));
@@ -126,7 +120,7 @@ describe('the claims of a zone', () => {
 
   it('follow a large table, which collects its changes, with a delay and the same result', async () => {
     const clock = createTestClock();
-    const zone = startZone(3, clock);
+    const zone = startZone(clock);
     const settle = async (): Promise<void> => {
       for (let step = 0; step < 10; step++) await clock.advance(1_000).then(() => zone.apply());
     };
@@ -143,7 +137,7 @@ describe('the claims of a zone', () => {
   });
 
   it('keep ACME from getting a certificate for the host of another namespace', () => {
-    const zone = startZone(3);
+    const zone = startZone();
     const annotations = {
       'acme.skein.dev/server': 'letsencrypt',
       'acme.skein.dev/terms': 'agreed',
@@ -163,7 +157,7 @@ describe('the claims of a zone', () => {
 
 describe('an object that is not served', () => {
   it('reports it when the cause is another object', () => {
-    const zone = startZone(3);
+    const zone = startZone();
     const route = httpRouteOf('a/route', 'a/front', ['y.org']);
     zone.apply(ingressOf('a/shop', ['x.org/']), gatewayOf('a/front'), route);
     assert.equal(zone.acceptedOf(route), 'True Accepted');
@@ -173,7 +167,7 @@ describe('an object that is not served', () => {
   });
 
   it('reports what HAProxy rejects, until that ends', () => {
-    const zone = startZone(3);
+    const zone = startZone();
     const route = httpRouteOf('a/route', 'a/front', ['y.org']);
     const owner = { kind: 'HTTPRoute', namespace: 'a', name: 'route' } as const;
     const message = formatRejections([{ owner, part: 'pattern' }], zone.view, 'n');
@@ -186,7 +180,7 @@ describe('an object that is not served', () => {
   });
 
   it('is not accepted with a line break in a match, or beyond the budget', () => {
-    const zone = startZone(3);
+    const zone = startZone();
     const broken = httpRouteOf(
       'a/broken',
       'a/front',

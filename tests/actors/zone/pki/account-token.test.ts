@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { accountClaims } from '../../../../actors/objects/pki/account-claims.ts';
-import type { AccountAlgorithm } from '../../../../actors/objects/pki/account-claims.ts';
 import { issueAccountToken, readAccountToken } from '../../../../actors/zone/pki/account-token.ts';
 import {
   createApiAuthority,
@@ -33,12 +32,15 @@ describe('a token of an account', () => {
     api = await createApiAuthority('test', period);
   });
 
-  const issue = (algorithm?: AccountAlgorithm): string =>
-    issueAccountToken(
-      claims,
-      (bytes) => (algorithm === 'ES256' ? signEs256(api, bytes) : signEd25519(key.seed, bytes)),
-      algorithm,
-    );
+  const issue = (): string => issueAccountToken(claims, (bytes) => signEs256(api, bytes));
+  /** A token as it was issued at format level 1. */
+  const issueEdDsa = (): string => {
+    const signed = [{ alg: 'EdDSA', kid: 'skein-1', typ: 'JWT' }, claims]
+      .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
+      .join('.');
+    const signature = signEd25519(key.seed, Buffer.from(signed));
+    return `${signed}.${Buffer.from(signature).toString('base64url')}`;
+  };
   const read = (token: string) =>
     readAccountToken(
       token,
@@ -50,24 +52,23 @@ describe('a token of an account', () => {
     );
 
   it('is valid with either key, and with no other', () => {
-    for (const token of [issue(), issue('ES256')]) {
+    for (const token of [issueEdDsa(), issue()]) {
       assert.deepEqual(read(token), claims);
       const [header, body, signature] = token.split('.');
       assert.equal(read(`${header}.${body}x.${signature}`), undefined);
     }
-    const [[header], [, body, signature]] = [issue('ES256').split('.'), issue().split('.')];
+    const [[header], [, body, signature]] = [issue().split('.'), issueEdDsa().split('.')];
     assert.equal(read(`${header}.${body}.${signature}`), undefined);
   });
 
-  it('has the header that the first release wrote, unless it is asked for the other key', () => {
+  it('names its algorithm and key in its header', () => {
     const header = (token: string): unknown =>
       JSON.parse(Buffer.from(token.split('.')[0]!, 'base64url').toString());
-    assert.deepEqual(header(issue()), { alg: 'EdDSA', kid: 'skein-1', typ: 'JWT' });
-    assert.deepEqual(header(issue('ES256')), { alg: 'ES256', kid: 'skein-2', typ: 'JWT' });
+    assert.deepEqual(header(issue()), { alg: 'ES256', kid: 'skein-2', typ: 'JWT' });
   });
 
   it('can be verified by other programs with the published public key', async () => {
-    const [header, body, signature] = issue('ES256').split('.');
+    const [header, body, signature] = issue().split('.');
     const jwk = { kty: 'EC', crv: 'P-256', ...pointOf(api.certificate) };
     const curve = { name: 'ECDSA', namedCurve: 'P-256' };
     const imported = await crypto.subtle.importKey('jwk', jwk, curve, false, ['verify']);

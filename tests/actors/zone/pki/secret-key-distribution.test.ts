@@ -10,7 +10,6 @@ import { createSecretKeyring } from '../../../../actors/zone/pki/secret-key-dist
 import type { SecretKeyring } from '../../../../actors/zone/pki/secret-key-distribution.ts';
 import { newestKeyRecord } from '../../../../actors/zone/pki/secret-keys.ts';
 import type { Store } from '../../../../consensus/index.ts';
-import { levelKey } from '../../../../consensus/store/format-levels.ts';
 import { generateSealingKey } from '../../../../mesh/index.ts';
 import { createRingLogger, createSimulation, ok } from '../../../../runtime/index.ts';
 import { spawnOn } from '../../../runtime/simulated-system.ts';
@@ -86,23 +85,19 @@ function world() {
 }
 
 describe('the encryption keys for Secrets', () => {
-  it('are created once the zone supports encryption, and existing Secrets are encrypted with them', async () => {
-    const { memory, put, start, until, write, nowMs } = world();
-    const { objects, read } = start('a');
-    await write(objects);
-    await until(() => nowMs() > 1_000);
-    const stored = () => memory.view.get('/registry/secrets/web/door')!.value;
-    assert.equal(sealedWith(stored()), undefined, 'an older peer reads it as well');
-    put(levelKey, '2');
-    const raisedMs = nowMs();
+  it('are created at once, and encrypt the Secrets that format level 1 has stored', async () => {
+    const { memory, put, start, until, nowMs } = world();
+    const key = '/registry/secrets/web/door';
+    put(key, JSON.stringify({ metadata: { name: 'door', namespace: 'web', uid: 'door' }, data }));
+    const stored = () => memory.view.get(key)!.value;
+    const { read } = start('a');
     await until(() => sealedWith(stored()) !== undefined);
-    assert.ok(nowMs() - raisedMs < 1_000, 'a write that waits for the first key would fail');
+    assert.ok(nowMs() < 1_000, 'a write that waits for the first key would fail');
     assert.deepEqual(read(), data);
   });
 
   it('are on the disks of voters and administrators, and only in the memory of nodes', async () => {
-    const { memory, put, start, until, write } = world();
-    put(levelKey, '2');
+    const { memory, start, until, write } = world();
     const { objects } = start('a');
     await until(() => newestKeyRecord.read(memory.view) !== undefined);
     await write(objects);
@@ -114,8 +109,7 @@ describe('the encryption keys for Secrets', () => {
   });
 
   it('are created again when a zone continues without them, and the old ones are adopted when they return', async () => {
-    const { memory, put, start, until, write } = world();
-    put(levelKey, '2');
+    const { memory, start, until, write } = world();
     await write(start('a').objects);
     memory.setStatus({ leader: 'node', voters: ['node'], learners: [] });
     const node = start('node', true, 'nobody');
@@ -131,7 +125,6 @@ describe('the encryption keys for Secrets', () => {
 
   it('are rotated when a member is gone, and all peers can still read Secrets', async () => {
     const { memory, put, record, start, until, write } = world();
-    put(levelKey, '2');
     const { objects } = start('a');
     const node = start('node');
     await until(() => node.keeping.isReady() && newestKeyRecord.read(memory.view) !== undefined);

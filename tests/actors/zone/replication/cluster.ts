@@ -122,14 +122,10 @@ export async function createCluster(
   for (const peer of zone.peers) {
     const { store, objects, mesh } = peer;
     peer.sit([
-      ...replicationDuties(
-        store,
-        objects,
-        options.usage ?? NO_USAGE,
-        () => AUTHORITY,
-        () => true,
-        { series: () => options.series, ...(options.ask && { ask: options.ask }) },
-      ),
+      ...replicationDuties(store, objects, options.usage ?? NO_USAGE, () => AUTHORITY, {
+        series: () => options.series,
+        ...(options.ask && { ask: options.ask }),
+      }),
       ...schedulingDuties(store, objects, mesh),
       ...(options.duties?.(peer) ?? []),
     ]);

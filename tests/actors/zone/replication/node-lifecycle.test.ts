@@ -22,7 +22,6 @@ import {
   asReplacements,
   redundantPods,
 } from '../../../../actors/zone/replication/replica-set/replacements.ts';
-import { levelKey } from '../../../../consensus/index.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { recordsOf, viewOf } from '../../objects/view-of.ts';
 import { createZone } from '../duties/zone.ts';
@@ -58,7 +57,7 @@ function podOf(name: string, conditions: PodCondition[] = [], nodeName = 'one'):
 function planFor(node: Node, pod: Pod, records = {}, ...more: readonly TestObject[]): Plan {
   const view = viewOf([{ kind: 'Node', object: node }, { kind: 'Pod', object: pod }, ...more]);
   const moment = { nowMs: NOW_MS, random: createSeededRandom(1) };
-  return reconcileEviction(view, recordsOf({ [levelKey]: '3', ...records }), 'one', moment);
+  return reconcileEviction(view, recordsOf({ ...records }), 'one', moment);
 }
 
 const deletes = ({ writes }: Plan): boolean => writes.some(({ type }) => type === 'delete');
@@ -111,7 +110,6 @@ describe('a pod of an unreachable node', () => {
   it('is released for deletion on one node every ten seconds', async () => {
     const zone = createZone(1, ['leader']);
     const { store, objects, mesh, system } = zone.peers[0]!;
-    zone.memory.apply({ compare: [], success: [{ type: 'put', key: levelKey, value: '3' }] });
     zone.setLeader('leader');
     for (const name of ['one', 'two', 'three']) {
       void objects.write([

@@ -39,18 +39,15 @@ describe('slices', () => {
   const slices = () => objects.view.list('EndpointSlice');
   const managers = () => slices().map(({ metadata }) => metadata?.labels?.[MANAGED_BY]);
 
-  it("have Kubernetes' managed-by label, once all peers recognise it", async () => {
+  it("have Kubernetes' managed-by label, which replaces that of format level 1", async () => {
     await write({ type: 'create', kind: 'Service', object: testService('web') });
-    let isKnown = false;
-    const controller = endpointsController(() => isKnown);
-    await run(controller);
-    assert.deepEqual(managers(), ['endpoints.skein.dev']);
-    isKnown = true;
-    await run(controller);
+    await run(endpointsController);
+    const slice = slices()[0]!;
+    const labels = { ...slice.metadata.labels, [MANAGED_BY]: 'endpoints.skein.dev' };
+    const object = { ...slice, metadata: { ...slice.metadata, labels } };
+    await write({ type: 'update', kind: 'EndpointSlice', object });
+    await run(endpointsController);
     assert.deepEqual(managers(), ['endpointslice-controller.k8s.io']);
-    // An old peer that comes back changes nothing about it.
-    isKnown = false;
-    assert.equal(await run(controller), 0);
   });
 
   it('mirror Endpoints that somebody wrote for a Service without a selector', async () => {
@@ -116,18 +113,18 @@ describe('slices', () => {
           [addressType, ...endpoints.flatMap(({ addresses }) => addresses)].join(' '),
         )
         .toSorted((a, b) => a.localeCompare(b));
-    await run(endpointsController(() => true));
+    await run(endpointsController);
     assert.deepEqual(told(), ['IPv4 10.244.1.2 10.244.2.2', 'IPv6 fd00::2']);
     const both = objects.view.get('Service', 'default', 'web')!;
     const { spec } = within('IPv4');
     await write({ type: 'update', kind: 'Service', object: { ...both, spec } });
-    await run(endpointsController(() => true));
+    await run(endpointsController);
     assert.deepEqual(told(), ['IPv4 10.244.1.2 10.244.2.2']);
   });
 
   it('do not mirror Endpoints that a controller manages, or that opt out', async () => {
     await write({ type: 'create', kind: 'Service', object: testService('web') });
-    await run(endpointsController(() => true));
+    await run(endpointsController);
     await run(coreEndpointsController);
     assert.equal(await run(mirroringController), 0);
   });

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { levelKey } from '../../../../consensus/store/format-levels.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
 import { isPodActive } from '../../../../actors/kinds/pod/pod-status.ts';
 import { createCluster, testDeployment, type Cluster } from '../replication/cluster.ts';
@@ -10,8 +9,6 @@ import { createCluster, testDeployment, type Cluster } from '../replication/clus
 /** A cluster with 4 CPUs on each node and the priority classes p0 to p3. */
 async function fullCluster(seed: number, names: readonly string[]): Promise<Cluster> {
   const cluster = await createCluster(seed, names);
-  const put = { type: 'put' as const, key: levelKey, value: '2' };
-  cluster.memory.apply({ compare: [], success: [put] });
   for (const value of [0, 1, 2, 3]) {
     await cluster.create('PriorityClass', { metadata: { name: `p${value}` }, value });
   }
@@ -53,17 +50,6 @@ describe('important pods in a full cluster', () => {
     assert.equal(preempted(cluster).length, 3);
     assert.deepEqual([ready(cluster, 'low'), ready(cluster, 'high')], [5, 3]);
     assert.ok(cluster.pods().every(({ status }) => status?.nominatedNodeName === undefined));
-  });
-
-  it('preempt no pod in a zone that has peers of the first release', async () => {
-    const cluster = await fullCluster(2, ['one']);
-    const put = { type: 'put' as const, key: levelKey, value: '1' };
-    cluster.memory.apply({ compare: [], success: [put] });
-    await deploy(cluster, 'low', 4, 'p0', '1');
-    await cluster.until('it is full', () => ready(cluster, 'low') === 4);
-    await deploy(cluster, 'high', 1, 'p2', '1');
-    await cluster.run(30_000);
-    assert.equal(ready(cluster, 'low'), 4);
   });
 
   for (const seed of [1, 2, 3, 4]) {

@@ -13,7 +13,6 @@ import {
 } from '../../../../actors/objects/users/records.ts';
 import { frontProxyKeys } from '../../../../actors/zone/pki/front-proxy/front-proxy-keys.ts';
 import { keepUsers, obsoleteKeys } from '../../../../actors/zone/users/user-upkeep.ts';
-import { levelKey } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import { createRingLogger } from '../../../../runtime/index.ts';
 import { spawnOn } from '../../../runtime/simulated-system.ts';
@@ -60,7 +59,7 @@ describe('the upkeep of users', () => {
       const expiresAtMs = index < 10 ? 0 : clock.wallMs() + DAY_MS;
       return put(credentialKey(`${index}`), JSON.stringify({ ...EXPIRED, expiresAtMs }));
     });
-    zone.memory.apply({ compare: [], success: [put(levelKey, '3'), ...tokens] });
+    zone.memory.apply({ compare: [], success: [...tokens] });
     zone.setLeader('a');
     const certificate = (await frontProxyKeys(undefined, clock.wallMs()))!['tls.crt']!;
     const spec = { request: '', signerName: 'kubernetes.io/kube-apiserver-client' };

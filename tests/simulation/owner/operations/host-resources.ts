@@ -44,7 +44,6 @@ export const hostResources = (parts: PeerParts, host: Host): ExtraResources => [
     ...host,
     version: '0.1.0',
     records: { ...parts, clock: host.clock },
-    admitsEphemeral: () => false,
     tokens: () => [],
     rotation: () => ({ waitingFor: [], away: [] }),
     createToken: async ({ zone, newZone, ttlMs }) =>

@@ -1,6 +1,12 @@
 // The record that drains, reboots and removes machines, through the real commands in virtual time.
 
 import assert from 'node:assert/strict';
+import {
+  isMaintenanceOver,
+  type MaintenanceObject,
+  type MaintenanceStatus,
+} from '../../../../actors/index.ts';
+import { call } from '../../api-client.ts';
 import { runOnSite, type Site } from './site.ts';
 
 const MARKS = /unschedulable|reboot-pending/;
@@ -20,7 +26,64 @@ async function deployed(site: Site): Promise<string> {
 const bootsOf = ({ world, machines }: Site): readonly number[] =>
   world.machines.map(({ member }) => machines.of(member).boots);
 
+/** May drain nodes, and evict only the pods of the namespace `shop`. */
+const DRAINER = `apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata: { name: drainer }
+rules:
+  - { apiGroups: [''], resources: [nodes], verbs: [patch] }
+  - { apiGroups: [''], resources: [pods], verbs: [list] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: { name: evictor, namespace: shop }
+rules: [{ apiGroups: [''], resources: [pods/eviction], verbs: [create] }]
+`;
+
+/** Drains the node as the user `ops`, and resolves with the final status. */
+async function drainAsOps({ world }: Site, node: string): Promise<MaintenanceStatus> {
+  const { cluster } = world.machines[0]!;
+  const user = { name: 'ops', groups: ['system:authenticated'] };
+  const path = '/apis/skein.dev/v1/maintenances';
+  const body = { spec: { type: 'drain', machines: [node], timeoutSeconds: 120 } };
+  let answer = await call(cluster, cluster.up()[0]!, { method: 'POST', path, body, user });
+  assert.ok(answer.status < 300, JSON.stringify(answer.body));
+  const own = `${path}/${(answer.body as MaintenanceObject).metadata.name}`;
+  while (!isMaintenanceOver((answer.body as MaintenanceObject).status)) {
+    await world.sleep(1);
+    answer = await call(cluster, cluster.up()[0]!, { method: 'GET', path: own, user });
+  }
+  return (answer.body as MaintenanceObject).status;
+}
+
 describe('a maintenance', () => {
+  it('drains for a user with rights in one namespace, and touches no pod of another', () =>
+    runOnSite({ aws: 2 }, async (site) => {
+      const { skein, write, world } = site;
+      const [first = '', second = ''] = world.machines.map(({ member }) => member.name);
+      const start = async (namespace: string): Promise<void> => {
+        await skein(`create deployment web --image registry.test/db:1 -n ${namespace}`);
+        await skein(`rollout status deployment/web -n ${namespace}`);
+      };
+      await skein('create namespace shop');
+      write('drainer.yaml', DRAINER);
+      await skein('apply -f drainer.yaml');
+      await skein('create clusterrolebinding ops --clusterrole drainer --user ops');
+      await skein('create rolebinding ops --role evictor --user ops -n shop');
+      await skein(`cordon ${second}`);
+      await start('shop');
+      await skein(`uncordon ${second}`);
+      assert.equal((await drainAsOps(site, first)).phase, 'done');
+
+      await start('default');
+      await skein(`uncordon ${first}`);
+      const before = await skein('get pods -n default -o json');
+      const refused = await drainAsOps(site, second);
+      assert.equal(refused.phase, 'failed');
+      assert.match(JSON.stringify(refused), /forbidden|cannot create/);
+      assert.equal(await skein('get pods -n default -o json'), before);
+    }));
+
   it('refuses a drain that would lose a pod before it cordons anything', () =>
     runOnSite({ aws: 2 }, async ({ skein, skeinFails, world }) => {
       const node = world.machines[1]!.member.name;
@@ -146,31 +209,4 @@ describe('a maintenance', () => {
       assert.deepEqual(bootsOf(site), [1, 2, 2]);
       await site.database.expectWriting();
     }));
-});
-
-describe('the command line, in a zone whose upgrade from 0.4.0 is not finished', () => {
-  it('reboots, drains and removes machines itself, and takes its marks back at Ctrl-C', () =>
-    runOnSite(
-      { aws: 3 },
-      async (site) => {
-        const { skein, skeinFails, world, database } = site;
-        const node = await deployed(site);
-        await skeinFails('machines reboot --all', { interruptAfterMs: 3_000 });
-        assert.doesNotMatch(await skein('get nodes -o json'), MARKS);
-        await world.sleep(30);
-        const before = bootsOf(site);
-        await skein('machines reboot --all');
-        assert.deepEqual(
-          bootsOf(site),
-          before.map((boots) => boots + 1),
-        );
-        assert.match(await skein(`drain ${node}`), /have their data on .* only[^]*drained/);
-        await skein(`uncordon ${node}`);
-        await skein(`machines remove ${node} --yes`);
-        await database.expectWriting();
-        assert.doesNotMatch(await skein('get nodes -o json'), MARKS);
-        assert.match(await skein('get maintenances -o json'), /"items": \[\]/);
-      },
-      { level: 4 },
-    ));
 });

@@ -6,7 +6,6 @@ import type { Peer } from '../../../../actors/peer/peer.ts';
 import type { Charter } from '../../../../actors/objects/federation/charter.ts';
 import { clusterRecord } from '../../../../actors/zone/pki/records.ts';
 import { refused } from '../../../../cli/shell/failure.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../../consensus/index.ts';
 import type { FederationJoinRequest } from '../../../../mesh/index.ts';
 import { ok, withTimeout, type Result } from '../../../../runtime/index.ts';
 import type { Machine, OwnerWorld } from '../world.ts';
@@ -58,7 +57,6 @@ export function createInstaller(
     const apiAuthority = authorities.get(zone) ?? '';
     const written = writeAsLeader(cluster, [
       clusterRecord.put({ name: zone, membershipKey: '', apiAuthority }),
-      { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) },
       ...membershipOf(member.name, zone),
     ]);
     await finished('create the zone', written);

@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { charterOf } from '../../../../actors/objects/federation/charter.ts';
 import type { NotifyReceiver } from '../../../../actors/zone/health/receivers/receiver.ts';
-import { NEWEST_LEVEL } from '../../../../consensus/index.ts';
 import { ok } from '../../../../runtime/index.ts';
 import type { Member } from '../../cluster.ts';
 import { raiseZones, type TiedZones } from '../../federated-zones.ts';
@@ -138,7 +137,7 @@ function allVote({ zones }: TiedZones): boolean {
 export async function runOnSite(
   sizes: Readonly<Record<string, number>>,
   script: (site: Site) => Promise<void>,
-  { seed = 1, level = NEWEST_LEVEL }: { readonly seed?: number; readonly level?: number } = {},
+  { seed = 1 }: { readonly seed?: number } = {},
 ): Promise<void> {
   const registry = createSimulatedRegistry();
   registry.publish('registry.test/db:1', { Cmd: ['simulate', 'polite'] });
@@ -148,7 +147,6 @@ export async function runOnSite(
   const notifyReceiver: NotifyReceiver = async (receiver) =>
     ok(void notifications.push(JSON.stringify(receiver)));
   const zones: TiedZones = await raiseZones(seed, sizes, {
-    level,
     geoVolumes: true,
     extendPorts,
     notifyReceiver: () => notifyReceiver,

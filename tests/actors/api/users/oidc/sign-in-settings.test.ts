@@ -24,7 +24,7 @@ describe('the sign-in settings of an OIDC provider', () => {
   let mocks: MockProviders;
   let paris: UserZone;
   before(async () => (mocks = await startMockProviders()));
-  beforeEach(async () => ({ paris } = await startUserZones(4)));
+  beforeEach(async () => ({ paris } = await startUserZones()));
   after(() => mocks.close());
 
   const provider = (name: 'google' | 'entra' | 'ci', signIn?: object): JwtAuthenticator => ({
@@ -134,18 +134,12 @@ describe('the sign-in settings of an OIDC provider', () => {
     );
   });
 
-  it("are refused with one of Skein's own parameters, and below format level 4", async () => {
+  it("are refused with one of Skein's own parameters", async () => {
     for (const name of ['redirect_uri', 'state', 'code_challenge_method', 'client_secret'])
       assert.equal(
         (await configure(provider('google', { parameters: { [name]: 'x' } }))).code,
         400,
         name,
       );
-    ({ paris } = await startUserZones(3));
-    assert.match(
-      (await configure(provider('google', { clientSecret }))).message,
-      /skein upgrade finish/,
-    );
-    assert.equal((await configure(provider('google'))).code, 201);
   });
 });

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { levelKey, prefixEnd } from '../../../../../consensus/index.ts';
+import { prefixEnd } from '../../../../../consensus/index.ts';
 import { recordsAt } from '../../../../../actors/node/routing/dns/cluster-records.ts';
 import { namesOf } from '../../../../../actors/node/routing/dns/reverse-names.ts';
 import {
@@ -219,7 +219,6 @@ describe('a Service of a spread namespace', () => {
   });
 
   it('sends only TCP to a zone that has not finished its upgrade, and says so', async () => {
-    record(paris, levelKey, '2');
     const ports = ['TCP', 'UDP'].map((protocol, n) => ({
       name: n ? 'udp' : 'http',
       port: 80,

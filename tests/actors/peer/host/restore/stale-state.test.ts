@@ -74,7 +74,7 @@ const objects: readonly (readonly [KindName, object])[] = [
 ];
 
 describe('removing the state of lost machines', () => {
-  const store = createMemoryStore();
+  const store = createMemoryStore({ isBlank: true });
   const get = (kind: KindName, name: string): unknown => {
     const namespace = ['Node', 'PersistentVolume'].includes(kind) ? '' : 'default';
     const kv = store.view.get(storeKey({ kind, namespace, name }));

@@ -7,14 +7,14 @@ import type { ProbeResourceDependencies } from '../../../../../actors/resources/
 
 const MEMBERS = [
   { peer: 'a', status: 'alive', facts: { name: 'own', protocol: 4 } },
-  { peer: 'b', status: 'alive', facts: { name: 'old', protocol: 3, version: '0.2.0' } },
+  { peer: 'b', status: 'dead', facts: { name: 'other' } },
 ];
 
 const { handler } = probes({
   mesh: {
     self: 'a',
     memberNamed: (name: string) => MEMBERS.find(({ facts }) => facts.name === name),
-    openStream: () => assert.fail('an older peer was sent a stream'),
+    openStream: () => assert.fail('a dead peer was sent a stream'),
   },
   objects: { view: { list: () => MEMBERS.map(({ facts }) => ({ metadata: facts })) } },
   work: { probe: { run: () => Promise.resolve({ node: 'own', atMs: 0, steps: [] }) } },
@@ -34,13 +34,12 @@ async function probe(user: object, node?: string): Promise<boolean | string> {
 describe('the resource of the probe', () => {
   it('lets a machine probe its own node, and no other', async () => {
     assert.equal(await probe(MACHINE, 'own'), true);
-    assert.equal(await probe(MACHINE, 'old'), 'forbidden');
+    assert.equal(await probe(MACHINE, 'other'), 'forbidden');
     assert.equal(await probe(MACHINE), 'forbidden');
   });
 
-  it('skips a peer of 0.2.0, and fails if that peer or an unknown one is named', async () => {
-    assert.equal(await probe(ADMINISTRATOR), true);
-    assert.equal(await probe(ADMINISTRATOR, 'old'), false);
+  it('fails for a dead peer, and refuses an unknown one', async () => {
+    assert.equal(await probe(ADMINISTRATOR), false);
     assert.equal(await probe(ADMINISTRATOR, 'nobody'), 'invalid');
   });
 });

@@ -2,7 +2,6 @@
 
 import { createCharterClient } from '../../../../../actors/zone/federation/charter/charter-client.ts';
 import type { CharterClient } from '../../../../../actors/objects/federation/charter.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
 import { createSeededRandom, createSystemClock, ok } from '../../../../../runtime/index.ts';
 import { createTiedZones, type TiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import { createMemoryStore, type MemoryStore } from '../../../objects/memory-store.ts';
@@ -28,8 +27,6 @@ export function createTiedDesks(names: readonly string[]): TiedDesks {
   const desks = new Map<string, CharterClient>();
   for (const name of names) {
     const memory = createMemoryStore();
-    const level = { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) } as const;
-    memory.apply({ compare: [], success: [level] });
     stores.set(name, memory);
     const store = judgedStore(memory, 'peer', judgeOf(memory, clock));
     const random = createSeededRandom(1);

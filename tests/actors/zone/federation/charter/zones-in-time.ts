@@ -8,7 +8,6 @@ import {
 } from '../../../../../actors/objects/federation/mirror-cursors.ts';
 import { createCharterClient } from '../../../../../actors/zone/federation/charter/charter-client.ts';
 import { charterDuty } from '../../../../../actors/zone/federation/charter/charter-duty.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
 import { createSimulation, ok, type Result } from '../../../../../runtime/index.ts';
 import { createTiedZones, type TiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import { createZone, type Zone } from '../../duties/zone.ts';
@@ -37,8 +36,6 @@ export function createZonesInTime(seed: number, names: readonly string[]): Zones
   const zones = new Map<string, ZoneInTime>();
   for (const name of names) {
     const zone = createZone(seed, [`${name}-1`], simulation);
-    const level = { type: 'put', key: levelKey, value: String(NEWEST_LEVEL) } as const;
-    zone.memory.apply({ compare: [], success: [level] });
     const [peer] = zone.peers;
     const { store, simulated, sit } = peer!;
     const { clock, random } = simulated;

@@ -25,7 +25,7 @@ import {
   pricedTemplate,
 } from '../../../../../actors/zone/federation/jobs/zone-choice.ts';
 import { jobsCondition } from '../../../../../actors/zone/federation/mirroring/placement-conditions.ts';
-import { levelKey, type StoreView } from '../../../../../consensus/index.ts';
+import type { StoreView } from '../../../../../consensus/index.ts';
 import { asStored } from '../../../../stored-objects.ts';
 import { testCharter } from '../../../objects/stored-values.ts';
 
@@ -184,24 +184,18 @@ describe('jobs: anywhere', () => {
   } as Stored<'Placement'>;
   const upgraded = {
     [storeKey({ kind: 'Placement', namespace: 'shop', name: 'placement' })]: placement,
-    [levelKey]: '3',
     [kindsReport.key('aws', 'shop')]: [],
     [kindsReport.key('office', 'shop')]: [],
   };
 
-  it('is active once all zones are upgraded', () => {
+  it('is active once all zones have reported', () => {
     assert.equal(runsJobsAnywhere(recordsWith(upgraded), 'shop'), true);
     assert.equal(jobsCondition(recordsWith(upgraded), placement), undefined);
   });
 
-  for (const [zone, change] of [
-    ['paris', { [levelKey]: '2' }],
-    ['office', { [kindsReport.key('office', 'shop')]: undefined }],
-  ] as const) {
-    it(`is inactive, and says so, while ${zone} is below format level 3`, () => {
-      const records = recordsWith({ ...upgraded, ...change });
-      assert.equal(runsJobsAnywhere(records, 'shop'), false);
-      assert.match(jobsCondition(records, placement)!.message, new RegExp(`from ${zone}:`));
-    });
-  }
+  it('is inactive, and says so, while a zone has not reported', () => {
+    const records = recordsWith({ ...upgraded, [kindsReport.key('office', 'shop')]: undefined });
+    assert.equal(runsJobsAnywhere(records, 'shop'), false);
+    assert.match(jobsCondition(records, placement)!.message, /from office:/);
+  });
 });

@@ -11,7 +11,7 @@ import { deletionOf } from '../../../../../actors/objects/finalizers.ts';
 import { geoVolume } from '../../../../../actors/objects/storage/geo-volumes.ts';
 import type { Behalf } from '../../../../../actors/objects/store/write-origin.ts';
 import { planMissing } from '../../../../../actors/zone/federation/mirroring/missing-objects.ts';
-import { levelKey, NEWEST_LEVEL, type StoreView } from '../../../../../consensus/index.ts';
+import type { StoreView } from '../../../../../consensus/index.ts';
 import { workload } from '../../../../simulation/zones/shop.ts';
 import type { TestObject } from '../../../../stored-objects.ts';
 import { testCharter } from '../../../objects/stored-values.ts';
@@ -56,7 +56,6 @@ function recordsIn({ self = 'b', primary = 'b', origin = 'a' }: Partial<Situatio
     primary === null ? undefined : { zone: primary, claims: { data: listed }, statefulSets: [] };
   return recordsOf({
     [ownZoneKey]: self,
-    [levelKey]: String(NEWEST_LEVEL),
     [charterKey]: testCharter({
       zones: { a: {}, b: {}, c: {} },
       namespaces: { shop: { home: 'a', term: 1, ...(writers && { writers }) } },

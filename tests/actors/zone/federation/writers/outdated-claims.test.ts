@@ -6,7 +6,6 @@ import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation
 import { outdatedClaimOf } from '../../../../../actors/zone/federation/writers/outdated-claims.ts';
 import { testCharter } from '../../../objects/stored-values.ts';
 import { recordsOf, viewOf } from '../../../objects/view-of.ts';
-import { levelKey } from '../../../../../consensus/index.ts';
 
 const NAME = { namespace: 'shop', name: 'data-db-0' };
 
@@ -16,7 +15,7 @@ function isDeleted(endedIn: string | undefined, isOfStatefulSet: boolean): boole
     zones: { b: {}, c: {} },
     namespaces: { shop: { home: 'c', term: 1, endedVolumes } },
   });
-  const records = recordsOf({ [ownZoneKey]: 'b', [charterKey]: charter, [levelKey]: '5' });
+  const records = recordsOf({ [ownZoneKey]: 'b', [charterKey]: charter });
   const metadata = {
     ...NAME,
     ...(!isOfStatefulSet && { managedFields: [{ fieldsV1: { 'f:spec': {} } }] }),

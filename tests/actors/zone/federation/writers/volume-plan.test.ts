@@ -8,7 +8,6 @@ import { replicationReport } from '../../../../../actors/objects/federation/writ
 import { nameKey } from '../../../../../actors/objects/node-member.ts';
 import type { ObjectWrite } from '../../../../../actors/objects/objects.ts';
 import type { VolumeStatus } from '../../../../../actors/objects/storage/geo-protocol.ts';
-import { levelKey } from '../../../../../consensus/index.ts';
 import {
   geoVolume,
   PREVIOUS_NODE,
@@ -61,7 +60,6 @@ function writesIn(situation: Situation): readonly ObjectWrite[] {
   const shop = { home: 'a', term: 1, writers: { ...WRITERS, ...situation.writers } };
   const records = recordsOf({
     [ownZoneKey]: 'b',
-    [levelKey]: '4',
     [charterKey]: testCharter({
       voters: ['a'],
       zones: { a: {}, b: {}, c: {} },

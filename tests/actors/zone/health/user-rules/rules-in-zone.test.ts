@@ -5,7 +5,6 @@ import { storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import { NAMESPACE_UID } from '../../../../../actors/promql/labels.ts';
 import { RULES_LABEL } from '../../../../../actors/promql/rules/rule-objects.ts';
 import { dutyKey, parseHolder } from '../../../../../actors/zone/duties/duty.ts';
-import { gatedByFormatLevel } from '../../../../../actors/zone/duties/format-level-gate.ts';
 import { alertDuties } from '../../../../../actors/zone/health/alert-duties.ts';
 import { firingIn } from '../../../../../actors/zone/health/alert.ts';
 import { receiverRecords } from '../../../../../actors/zone/health/receivers/namespace-receivers.ts';
@@ -17,7 +16,7 @@ import {
   pendingRecords,
   statusRecords,
 } from '../../../../../actors/zone/health/user-rules/rule-records.ts';
-import { NEWEST_LEVEL, prefixEnd, raiseLevel } from '../../../../../consensus/index.ts';
+import { prefixEnd } from '../../../../../consensus/index.ts';
 import { ok } from '../../../../../runtime/index.ts';
 import { MemorySource, series } from '../../../promql/memory-source.ts';
 import { createCluster, testDeployment } from '../../replication/cluster.ts';
@@ -27,7 +26,7 @@ const MINUTE = 60_000;
 const source = () => ({ cluster: 'office', dashboard: '' });
 
 /** Has the namespaces `default` and `bank`, each with a receiver. */
-async function zoneWithReceivers(names: readonly string[], level = NEWEST_LEVEL) {
+async function zoneWithReceivers(names: readonly string[]) {
   const received: string[] = [];
   const world = { queues: 1, queries: 0 };
   const cluster = await createCluster(3, names, {
@@ -44,7 +43,7 @@ async function zoneWithReceivers(names: readonly string[], level = NEWEST_LEVEL)
         );
       };
       return [
-        gatedByFormatLevel(rulesDuty({ store, objects, source, series: current }), store),
+        rulesDuty({ store, objects, source, series: current }),
         ...alertDuties(store, objects, {
           source,
           notify: async ({ name }, notice) => ok(void received.push(`${name} ${notice?.title}`)),
@@ -55,7 +54,6 @@ async function zoneWithReceivers(names: readonly string[], level = NEWEST_LEVEL)
     },
   });
   const { memory } = cluster;
-  memory.apply(raiseLevel(memory.view, level));
   for (const namespace of ['default', 'bank']) {
     const key = storeKey({ kind: 'Namespace', namespace: '', name: namespace });
     const value = JSON.stringify({ metadata: { name: namespace, uid: namespace } });
@@ -154,13 +152,6 @@ describe("a namespace's own alerts", () => {
     world.queries = 0;
     await cluster.run(2 * MINUTE);
     assert.equal(world.queries, 0);
-  });
-
-  it('are not evaluated while a peer may run an earlier release', async () => {
-    const { cluster, addRules, holder } = await zoneWithReceivers(['one'], 3);
-    await addRules(backlog);
-    await cluster.run(MINUTE);
-    assert.equal(holder(), undefined);
   });
 
   it('include those of built-in rules, without a receiver for the cluster', async () => {

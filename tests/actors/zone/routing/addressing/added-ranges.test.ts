@@ -6,7 +6,6 @@ import {
   addedRanges,
   createServiceRanges,
 } from '../../../../../actors/objects/routing/added-ranges.ts';
-import { levelKey } from '../../../../../consensus/index.ts';
 import { networkKey } from '../../../../../actors/objects/routing/zone-network.ts';
 import {
   allocateAddresses,
@@ -17,14 +16,13 @@ import { serviceRangeController } from '../../../../../actors/zone/routing/addre
 import { createSeededRandom } from '../../../../../runtime/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 
-function scene(level = '2') {
+function scene() {
   const store = createMemoryStore();
   const { view, write } = createObjects(store);
   const settings = { services: ['10.96.0.0/29'], pods: ['10.244.0.0/16'] };
   const put = (key: string, value: string): void =>
     void store.apply({ compare: [], success: [{ type: 'put', key, value }] });
   put(networkKey, JSON.stringify(settings));
-  put(levelKey, level);
   const run = async (name: string): Promise<void> => {
     const moment = { nowMs: 0, random: createSeededRandom(1) };
     const { writes, also } = serviceRangeController(store.view).reconcile(view, name, moment);
@@ -112,15 +110,5 @@ describe('a range of Services that is added', () => {
     await add('six', 'fd00:96::/112');
     assert.deepEqual([told('pods'), told('six')], Array(2).fill('False RangeNotUsable'));
     assert.deepEqual(addedRanges(store.view), {});
-  });
-
-  it('waits while a peer of an older release may lead, which would refuse the record', async () => {
-    const { store, put, run, add, told } = scene('1');
-    await add('more', '10.112.0.0/28');
-    assert.equal(told('more'), 'False RangeNotUsable');
-    assert.deepEqual(addedRanges(store.view), {});
-    put(levelKey, '2');
-    await run('more');
-    assert.equal(told('more'), 'True Served');
   });
 });

@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
-import { levelKey } from '../../../../../consensus/index.ts';
 import {
   poolAllocations,
   poolHolders,
@@ -124,14 +123,9 @@ describe('a Service of type LoadBalancer', () => {
           .objects.view.list('Event')
           .some(({ message = '' }) => text.test(message)),
       );
-    const setLevel = (value: string) =>
-      cluster.memory.apply({ compare: [], success: [{ type: 'put', key: levelKey, value }] });
-    setLevel('2');
     await cluster.create('Service', balanced('tcp', asking(53), key));
     await until('tcp', '198.51.100.8');
     await cluster.create('Service', balanced('udp', asking(53, 'UDP'), key));
-    await said(/can be shared after skein upgrade finish/);
-    setLevel('3');
     await until('udp', '198.51.100.8');
     await cluster.create('Service', balanced('any', { ports: [{ port: 853 }] }, key));
     await until('any', '198.51.100.8');

@@ -1,7 +1,6 @@
 // Each node has a unique pod range, whichever peer assigns it and however often machines come and go.
 
 import assert from 'node:assert/strict';
-import { levelKey } from '../../../../../consensus/index.ts';
 import { heldRanges } from '../../../../../actors/objects/routing/node-ranges.ts';
 import { networkKey, networkOf } from '../../../../../actors/objects/routing/zone-network.ts';
 import { addressingDuties } from '../../../../../actors/zone/routing/addressing/addressing-duties.ts';
@@ -129,10 +128,9 @@ describe('the ranges of nodes for their pods', () => {
   });
 
   /** A zone whose three node ranges are allocated, and a fourth node. */
-  async function fullCluster(level: number, used: readonly string[]): Promise<Cluster> {
+  async function fullCluster(used: readonly string[]): Promise<Cluster> {
     const cluster = await clusterOf(12, used);
     await cluster.until('all have one', () => haveAll(cluster, 3));
-    set(cluster, levelKey, String(level));
     const pods = ['10.244.0.0/23', '10.244.2.0/24'];
     set(cluster, networkKey, JSON.stringify({ pods, growsPods: true, pool: ['10.246.0.9'] }));
     await cluster.create('Node', machine('late'));
@@ -140,25 +138,20 @@ describe('the ranges of nodes for their pods', () => {
   }
 
   it('come from a range that the zone adds, outside the networks that are in use', async () => {
-    const cluster = await fullCluster(3, ['10.245.0.0/16']);
+    const cluster = await fullCluster(['10.245.0.0/16']);
     await cluster.until('it has one', () => haveAll(cluster, 4));
     assert.deepEqual(networkOf(cluster.memory.view).pods.slice(2), ['10.247.0.0/16']);
     assert.equal(rangesOf(cluster).find(([name]) => name === 'late')?.[1], '10.247.0.0/24');
   });
 
-  for (const [level, used, why] of [
-    [2, [], /upgrade finish/],
-    [3, ['0.0.0.0/0'], /is in use/],
-  ] as const) {
-    it(`are missing with the reason ${why.source}, if the zone cannot grow`, async () => {
-      const cluster = await fullCluster(level, used);
-      const events = () => cluster.eye().objects.view.list('Event');
-      await cluster.until('that is told', () =>
-        events().some(({ message }) => why.test(message ?? '')),
-      );
-      assert.equal(networkOf(cluster.memory.view).pods.length, 2);
-    });
-  }
+  it('are missing with the reason, if the zone cannot grow', async () => {
+    const cluster = await fullCluster(['0.0.0.0/0']);
+    const events = () => cluster.eye().objects.view.list('Event');
+    await cluster.until('that is told', () =>
+      events().some(({ message }) => /is in use/.test(message ?? '')),
+    );
+    assert.equal(networkOf(cluster.memory.view).pods.length, 2);
+  });
 
   it('go to a waiting node when another node is permanently gone', async () => {
     const cluster = await clusterOf(11);

@@ -25,7 +25,6 @@ import { loadBalancerController } from '../../../../../actors/zone/routing/addre
 import { noteWrites } from '../../../../../actors/zone/duties/event-notes.ts';
 import { gatewayStatus } from '../../../../../actors/zone/ingress/gateway/gateway-status.ts';
 import { ingressStatusController } from '../../../../../actors/zone/ingress/ingress-status-controller.ts';
-import { levelKey } from '../../../../../consensus/index.ts';
 import { createSeededRandom } from '../../../../../runtime/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 
@@ -53,7 +52,7 @@ const gateway = (port: number): Given => [
 ];
 
 /** Two machines, with the controllers and the port table of machine `a`. */
-async function createWorld(level = 3) {
+async function createWorld() {
   const store = createMemoryStore();
   const objects = createObjects(store);
   const { view } = objects;
@@ -74,7 +73,6 @@ async function createWorld(level = 3) {
     const object = { ...body, metadata };
     set(storeKey(objectKey(kind, object)), JSON.stringify(object));
   };
-  set(levelKey, String(level));
   put(['IngressClass', 'skein', { spec: { controller: 'skein.dev/ingress' } }], '');
   put([GATEWAY_KINDS.GatewayClass, 'skein', { spec: { controllerName: 'skein.dev/gateway' } }], '');
   const conditions = ['Ready', 'IngressReady'].map((type) => ({ type, status: 'True' }));
@@ -123,7 +121,6 @@ async function createWorld(level = 3) {
     add,
     put,
     entries,
-    raiseLevel: () => (set(levelKey, '3'), settle()),
     remove: async ([kind, name]: Given) => {
       assert.ok(
         (await objects.write([{ type: 'delete', kind, object: view.get(kind, 'default', name)! }]))
@@ -189,22 +186,20 @@ async function createWorld(level = 3) {
 }
 
 describe('a port on a machine', () => {
-  for (const level of [2, 3]) {
-    it(`stays with Ingresses until the last is gone, at format level ${level}`, async () => {
-      const world = await createWorld(level);
-      await world.add(ingress, balancer('late', 80, 9000));
-      assert.deepEqual([world.listed('Ingress', 'shop'), world.told()], [[A, B], ['late']]);
-      assert.deepEqual([world.listed('Service', 'late'), world.routed('late')], [[], []]);
-      await world.remove(ingress);
-      assert.deepEqual(
-        [world.listed('Service', 'late'), world.routed('late')],
-        [
-          [A, B],
-          [80, 9000],
-        ],
-      );
-    });
-  }
+  it('stays with Ingresses until the last is gone', async () => {
+    const world = await createWorld();
+    await world.add(ingress, balancer('late', 80, 9000));
+    assert.deepEqual([world.listed('Ingress', 'shop'), world.told()], [[A, B], ['late']]);
+    assert.deepEqual([world.listed('Service', 'late'), world.routed('late')], [[], []]);
+    await world.remove(ingress);
+    assert.deepEqual(
+      [world.listed('Service', 'late'), world.routed('late')],
+      [
+        [A, B],
+        [80, 9000],
+      ],
+    );
+  });
 
   it('stays with a LoadBalancer when an Ingress, a Gateway, a Service or a pod comes', async () => {
     const world = await createWorld();
@@ -281,20 +276,17 @@ describe('a port on a machine', () => {
   });
 
   it('stays with the object that release 0.2.0 routed it to', async () => {
-    const world = await createWorld(2);
+    const world = await createWorld();
     const status = { loadBalancer: { ingress: [{ ip: A }, { ip: B }] } };
     const spec = { type: 'LoadBalancer', ports: [{ port: 80 }] };
     world.put(ingress);
     world.put(service('serving', spec, status));
     await world.add(service('another', spec, status));
-    for (const step of [async () => undefined, world.raiseLevel]) {
-      await step();
-      assert.deepEqual([world.routed('serving'), world.routed('another')], [[80], []]);
-      assert.deepEqual(
-        [world.listed('Service', 'serving'), world.listed('Ingress', 'shop')],
-        [[A, B], []],
-      );
-    }
+    assert.deepEqual([world.routed('serving'), world.routed('another')], [[80], []]);
+    assert.deepEqual(
+      [world.listed('Service', 'serving'), world.listed('Ingress', 'shop')],
+      [[A, B], []],
+    );
   });
 });
 

@@ -4,7 +4,6 @@
 import assert from 'node:assert/strict';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { JobSpec } from 'kubernetes-types/batch/v1.d.ts';
-import { levelKey } from '../../../../../consensus/store/format-levels.ts';
 import { prepareCreate } from '../../../../../actors/kinds/write-preparation.ts';
 import { isPodActive, isPodHolding } from '../../../../../actors/kinds/pod/pod-status.ts';
 import { createCluster, testDeployment, type Cluster } from '../../replication/cluster.ts';
@@ -28,8 +27,6 @@ async function batchCluster(seed: number, names: readonly string[]): Promise<Clu
       return text === undefined ? undefined : Number(text);
     },
   });
-  const put = { type: 'put' as const, key: levelKey, value: '2' };
-  cluster.memory.apply({ compare: [], success: [put] });
   return cluster;
 }
 

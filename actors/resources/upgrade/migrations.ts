@@ -1,0 +1,5 @@
+// The ordered list of migrations. Append new ones, and never remove one: the data of every release must still open.
+
+import type { Migration } from '../../objects/upgrade/migration.ts';
+
+export const MIGRATIONS: readonly Migration[] = [];
