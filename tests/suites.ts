@@ -31,7 +31,6 @@ export const PARTS: readonly Part[] = [
       '*.long',
       // Each of these features has another system test.
       'acceptance/addresses',
-      'acceptance/database',
       'acceptance/diagnosis',
       'acceptance/install',
       'acceptance/safety',
@@ -39,9 +38,7 @@ export const PARTS: readonly Part[] = [
       'cli/dashboard/application-page',
       'cli/dashboard/resource-pages',
       'e2e/geo-volumes',
-      'e2e/peer-restart',
       'e2e/kernel-services',
-      'e2e/backup',
       'e2e/belonging',
       'e2e/probe',
       'e2e/resolvers',
@@ -130,6 +127,9 @@ export const PARTS: readonly Part[] = [
       ['simulation/failed-seeds', 'simulation/short-storms'],
       'simulation/*',
       'e2e/upgrade',
+      'e2e/released-data',
+      'e2e/backup',
+      'e2e/peer-restart',
       // These change the host's addresses, at which Chromium aborts its requests: keep them far ahead of browser tests.
       'actors/node/containers/cri-container-driver',
       [
@@ -236,7 +236,7 @@ export const PARTS: readonly Part[] = [
     suite: 'system',
     name: 'acceptance',
     jobs: 3,
-    patterns: ['acceptance/compose', 'acceptance/failover', 'acceptance/*'],
+    patterns: ['acceptance/compose', 'acceptance/database', 'acceptance/failover', 'acceptance/*'],
   },
   {
     // Simulations of several zones. Each uses one thread.

@@ -78,13 +78,15 @@ describe('a machine of 0.3.0 with a public and a private interface', function ()
     moreFiles: async () => [await releasedArchive('0.3.0')],
   });
 
-  it('keeps its address in an upgrade, and moves to the private network with --internal-ip', async () => {
+  it('keeps its address when its stopped zone is migrated, and moves to the private network with --internal-ip', async () => {
     const [m1, m2] = [site().machine('m1'), site().machine('m2')];
     const unpackOld = `tar -xzf ${basename(await releasedArchive('0.3.0'))} --strip-components=1`;
     await m1.run(`${unpackOld}; ./skein install`);
     await joinBy(site(), 'm2', '10.0.0.11', unpackOld);
     await m1.run(WEB);
-    for (const machine of [m1, m2]) await machine.tryRun(`${UNPACK}; ./skein install`);
+    for (const machine of [m1, m2]) await machine.run('systemctl stop skein');
+    await Promise.all([m1, m2].map(({ run }) => run(`${UNPACK}; ./skein install --migrate`)));
+    assert.match(await m1.run('skein upgrade'), /at format level 6\./);
     assert.match(await m1.run('skein upgrade'), new RegExp(`(${version}[^]*){2}`));
     await untilAddresses(m1, ['192.0.2.11', '192.0.2.12']);
     const refused = await m1.tryRun('skein install --internal-ip 10.0.0.99');

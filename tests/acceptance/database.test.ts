@@ -1,4 +1,4 @@
-// docs/tutorials/database.md: PostgreSQL through an upgrade from 0.2.0, a backup, the loss of all disks and a restore.
+// docs/tutorials/database.md: PostgreSQL through an upgrade from 0.5.0, a backup, the loss of all disks and a restore.
 
 import assert from 'node:assert/strict';
 import { releasedArchive } from '../e2e/released-build.ts';
@@ -12,7 +12,7 @@ const BACKUP = 'cluster.backup cluster.backup.volumes passphrase';
 
 describe('the tutorial of a database', function () {
   const site = useSite(this, MACHINES, {
-    moreFiles: async () => [await releasedArchive('0.2.0')],
+    moreFiles: async () => [await releasedArchive('0.5.0')],
   });
   const acknowledged = new Set<string>();
 
@@ -49,12 +49,8 @@ describe('the tutorial of a database', function () {
 
   /** The page begins with any cluster. This one makes its upgrade cross a format level. */
   async function installEarlierRelease(): Promise<void> {
-    const install = 'tar -xzf skein-0.2.0-*.tar.gz; skein-0.2.0/skein install';
+    const install = 'tar -xzf skein-0.5.0-*.tar.gz; skein-0.5.0/skein install';
     const [first, ...others] = MACHINES.map(site().machine);
-    // That release needs a library which it does not install itself.
-    for (const machine of [first!, ...others]) {
-      await machine.run('apt-get update -q; apt-get install -qy libatomic1');
-    }
     await first!.run(install);
     const [token] = (await first!.run('skein token create --admin 2>/dev/null')).split('\n');
     for (const machine of others) await machine.run(`${install} 192.0.2.11 --token ${token}`);
@@ -63,7 +59,7 @@ describe('the tutorial of a database', function () {
   it('works as written, and loses no acknowledged row', async () => {
     const home = `${site().machine('m1').root}/root`;
     await followTutorial('database', site(), {
-      'install an earlier release': installEarlierRelease,
+      'install the previous release': installEarlierRelease,
       'check the orders': checkOrders,
       'copy the backup away': () => copyBackup(home, site().laptopHome),
       'replace all disks': () =>

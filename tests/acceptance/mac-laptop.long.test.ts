@@ -1,5 +1,5 @@
 // A laptop that has only Node, npm and ssh, reports macOS on arm64, and cannot run what it downloads or writes. It
-// upgrades a machine of 0.4.0 and adds another, without an archive.
+// upgrades a machine of 0.5.0 and adds another, without an archive.
 
 import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -33,7 +33,7 @@ exec without-exec ${process.execPath} --require "$HOME/as-mac.cjs" "$HOME/npm/bi
 describe('a Mac without archives', function () {
   const site = useSite(this, ['m1', 'm2'], {
     hasSsh: true,
-    moreFiles: async () => [await releasedArchive('0.4.0')],
+    moreFiles: async () => [await releasedArchive('0.5.0')],
   });
   this.bail(true);
   const onLaptop = async (script: string, expectedCode = 0): Promise<string> => {
@@ -61,7 +61,7 @@ describe('a Mac without archives', function () {
     await onLaptop('cp /bin/true .; without-exec ./true', 126);
 
     const m1 = site().machine('m1');
-    await m1.run('tar -xzf skein-0.4.0-*.tar.gz --strip-components=1; ./skein install');
+    await m1.run('tar -xzf skein-0.5.0-*.tar.gz --strip-components=1; ./skein install');
     const [link] = /^https:\S+$/m.exec(await m1.run('skein user invite anna --role admin'))!;
     await onLaptop(`skein login '${link}'`);
   });
@@ -73,7 +73,7 @@ describe('a Mac without archives', function () {
     assert.equal(await mainPid(), before);
   });
 
-  it('upgrades a machine of 0.4.0', async () => {
+  it('upgrades a machine of 0.5.0', async () => {
     const dist = { tarball: `http://${REGISTRY}/${TARBALL}` };
     const versions = { [NODE_VERSION]: { name: NODE_PACKAGE, version: NODE_VERSION, dist } };
     mkdirSync(at('npm-registry'));

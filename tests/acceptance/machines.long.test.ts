@@ -296,11 +296,11 @@ async function installRelease(
   await laptopOf(() => site).run(`skein login '${link}'`);
 }
 
-describe('machines of release 0.4.0', function () {
+describe('machines of release 0.5.0', function () {
   const names = MACHINES.slice(0, 4);
   const site = useSite(this, names, {
     hasSsh: true,
-    moreFiles: async () => [await releasedArchive('0.4.0')],
+    moreFiles: async () => [await releasedArchive('0.5.0')],
   });
   const { run, refused } = laptopOf(site);
   const nodeOf = (app: string): Promise<string> =>
@@ -313,14 +313,14 @@ describe('machines of release 0.4.0', function () {
   };
 
   before(async () => {
-    await installRelease(site(), names, '0.4.0');
+    await installRelease(site(), names, '0.5.0');
     await run(`echo '${JSON.stringify(STORED_APPLICATION)}' | skein apply -f -
       skein create deployment web --image nginx
       skein rollout status deploy/store; skein rollout status deploy/web
       skein exec deploy/store -- sh -c 'echo kept > /data/file'`);
   });
 
-  it('are drained by the command line, which starts a replacement first', async () => {
+  it('are drained, and a replacement starts first', async () => {
     const node = await nodeOf('web');
     await run(`skein drain ${node}`);
     assert.match(await run('skein get deploy web'), /^web +1\/1 /m);
@@ -358,20 +358,20 @@ describe('machines of release 0.4.0', function () {
   });
 });
 
-describe('machines of release 0.3.0', function () {
+describe('machines of release 0.5.0 that are reached over SSH', function () {
   const names = MACHINES.slice(0, 3);
   const site = useSite(this, names, {
     hasSsh: true,
-    moreFiles: async () => [await releasedArchive('0.3.0')],
+    moreFiles: async () => [await releasedArchive('0.5.0')],
   });
   const { run } = laptopOf(site);
 
-  it('are upgraded over SSH', async () => {
-    await installRelease(site(), names, '0.3.0');
+  it('are upgraded', async () => {
+    await installRelease(site(), names, '0.5.0');
     assert.match(
-      await run(`skein upgrade apply ${await currentArchive()}`),
+      await run(`skein upgrade apply --ssh 'root@{address}' ${await currentArchive()}`),
       /Next: skein upgrade finish/,
     );
-    assert.match(await run('skein upgrade finish'), /format level 5/);
+    assert.match(await run('skein upgrade finish'), /format level 6/);
   });
 });

@@ -1,4 +1,4 @@
-// Planned work on machines that are not full peers of this release: light peers, and a peer of 0.4.0.
+// Planned work on machines that are not full peers of this release: light peers, and a peer of 0.5.0.
 
 import assert from 'node:assert/strict';
 import { currentArchive, releasedArchive } from '../e2e/released-build.ts';
@@ -10,7 +10,7 @@ import { startOrders } from './planned-work/order-client.ts';
 import { useSite } from './site-fixture.ts';
 import { addressOf, type Site } from './site.ts';
 
-const moreFiles = async (): Promise<readonly string[]> => [await releasedArchive('0.4.0')];
+const moreFiles = async (): Promise<readonly string[]> => [await releasedArchive('0.5.0')];
 
 /** The first machine gets this archive. The others get this checkout's, and are light peers with `hasLightPeers`. */
 async function install(site: Site, archive: string, hasLightPeers: boolean): Promise<void> {
@@ -76,31 +76,11 @@ describe('planned work with light peers', function () {
     for (const output of await replaceUnderOrders(site(), ['m1', 'm2', 'm3']))
       assert.match(output, /requests waited up to [\d.]+ s, and none failed\./);
   });
-
-  it('checks a good release, which 0.4.0 deploys without a check', async () => {
-    await runOnLaptop(
-      site(),
-      `mkdir old; tar -xzf ${await releasedArchive('0.4.0')} --strip-components=1 -C old`,
-    );
-    const times = { skein: [] as number[], '../old/skein': [] as number[] };
-    let version = 0;
-    for (const [program, own] of Object.entries(times)) {
-      for (let round = 0; round <= 3; round++) {
-        writeOnLaptop(site(), projectFiles('site', { environment: { VERSION: ++version } }));
-        const startMs = Date.now();
-        const output = await runOnLaptop(site(), `cd site; ${program} deploy`);
-        if (round === 0) continue;
-        own.push(Date.now() - startMs);
-        assert.equal(/^checked web/m.test(output), program === 'skein', output);
-      }
-    }
-    process.stdout.write(`      milliseconds for a deployment: ${JSON.stringify(times)}\n`);
-  });
 });
 
-describe('planned work beside a peer of 0.4.0', function () {
+describe('planned work beside a peer of 0.5.0', function () {
   const site = useSite(this, ['m1', 'm2'], { moreFiles });
-  before(async () => install(site(), await releasedArchive('0.4.0'), false));
+  before(async () => install(site(), await releasedArchive('0.5.0'), false));
 
   it('fails no request at the machine of this release', async () => {
     await replaceUnderOrders(site(), ['m2']);

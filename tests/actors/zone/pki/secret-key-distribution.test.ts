@@ -81,7 +81,7 @@ function world() {
     }
     assert.fail('it was never written');
   };
-  return { memory, put, record, start, until, write, nowMs: simulation.nowMs };
+  return { memory, record, start, until, write, nowMs: simulation.nowMs };
 }
 
 describe('the encryption keys for Secrets', () => {

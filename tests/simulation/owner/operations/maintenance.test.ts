@@ -75,13 +75,14 @@ describe('a maintenance', () => {
       await skein(`uncordon ${second}`);
       assert.equal((await drainAsOps(site, first)).phase, 'done');
 
-      await start('default');
+      await skein('create namespace blog');
+      await start('blog');
       await skein(`uncordon ${first}`);
-      const before = await skein('get pods -n default -o json');
+      const before = await skein('get pods -n blog -o json');
       const refused = await drainAsOps(site, second);
       assert.equal(refused.phase, 'failed');
       assert.match(JSON.stringify(refused), /forbidden|cannot create/);
-      assert.equal(await skein('get pods -n default -o json'), before);
+      assert.equal(await skein('get pods -n blog -o json'), before);
     }));
 
   it('refuses a drain that would lose a pod before it cordons anything', () =>
