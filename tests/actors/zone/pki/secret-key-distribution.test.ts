@@ -81,7 +81,7 @@ function world() {
     }
     assert.fail('it was never written');
   };
-  return { memory, record, start, until, write, nowMs: simulation.nowMs };
+  return { memory, put, record, start, until, write, nowMs: simulation.nowMs };
 }
 
 describe('the encryption keys for Secrets', () => {
@@ -124,7 +124,7 @@ describe('the encryption keys for Secrets', () => {
   });
 
   it('are rotated when a member is gone, and all peers can still read Secrets', async () => {
-    const { memory, put, record, start, until, write } = world();
+    const { memory, record, start, until, write } = world();
     const { objects } = start('a');
     const node = start('node');
     await until(() => node.keeping.isReady() && newestKeyRecord.read(memory.view) !== undefined);
