@@ -13,7 +13,7 @@ const ROOMY_MACHINE_BYTES = 4 * SMALL_MACHINE_BYTES;
  * shrinks it when the load ends. With a large heap and the ratio of 24, writes spend 14 % of their time in collections.
  */
 const HEAP_PER_YOUNG_BYTE = { small: 64, large: 24, roomy: 4 } as const;
-/** A small buffer that is retained keeps its whole pool in memory. Node 24 has pools of 64 KiB. */
+/** A small buffer that is retained keeps its whole pool in memory. Node has pools of 64 KiB. */
 const BUFFER_POOL_BYTES = 8 * 1024;
 
 export interface HeapSizes {

@@ -39,7 +39,7 @@ function streamOf(socket: Socket): Duplex {
 
 /** Starts TLS over an open connection, for an HTTP request. Closing either closes the other. */
 export function startHttpTls(plain: Duplex, options: ConnectionOptions): TLSSocket {
-  // Node 24 fails a request whose socket has unread bytes in the kernel, even if they are a quick server's handshake.
+  // Node fails a request whose socket has unread bytes in the kernel, even if they are a quick server's handshake.
   const socket = plain instanceof Socket ? streamOf(plain) : plain;
   const connection = connectTls({ ...options, socket });
   // An agent would reuse a connection that only the server has closed.

@@ -88,3 +88,4 @@ export { decodeText } from './yaml/text-bytes.ts';
 export { isLargeForYaml, writeYaml, yamlPieces } from './yaml/write-yaml.ts';
 export { readYamlTrees } from './yaml/yaml-tree.ts';
 export type { YamlNode } from './yaml/yaml-tree.ts';
+export { duplexOf } from './duplex-of.ts';

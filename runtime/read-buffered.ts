@@ -1,4 +1,4 @@
-// Takes all bytes that wait in a stream. From Node 26 on, one call of `read()` returns only the first chunk.
+// Takes all bytes that wait in a stream. One call of `read()` returns only the first chunk.
 
 import type { Readable } from 'node:stream';
 

@@ -67,7 +67,7 @@ const shape = {
   format: 'esm',
   platform: 'node',
   // The Node that the single executable embeds.
-  target: 'node24',
+  target: 'node26',
   mainFields: ['module', 'main'],
   sourcemap: true,
   sourcesContent: false,

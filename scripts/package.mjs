@@ -13,24 +13,36 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { ARCHITECTURES, NODE_VERSION } from '../dist/cli/machines/executable/linux-node.js';
+import { dirname, join, resolve } from 'node:path';
+import {
+  ARCHITECTURES,
+  fetchLinuxNode,
+  NODE_VERSION,
+} from '../dist/cli/machines/executable/linux-node.js';
 import { assembleExecutable } from '../dist/cli/machines/executable/single-executable.js';
 import { run, stop } from './commands.mjs';
-import { embeddedNode } from './embedded-node.mjs';
 import { unlinkSourceFiles } from './release-links.mjs';
 import { extraLibraries } from './shared-libraries.mjs';
 
 process.chdir(dirname(import.meta.dirname));
 const release = join('dist', 'release');
 
+/** @param {string} architecture @returns {Promise<{ executable: Buffer, licence: Buffer }>} */
+const embeddedNode = (architecture) =>
+  fetchLinuxNode(architecture, resolve('node_modules', '.cache', 'node'), {
+    err: (text) => process.stderr.write(text),
+    environment: process.env,
+    interrupted: new AbortController().signal,
+  }).catch((error) => stop(error.message));
+
 function makeExecutable(processor, node) {
-  const extra = extraLibraries(node.executable);
+  const executable = assembleExecutable(node.executable);
+  const extra = extraLibraries(executable);
   if (extra.length > 0) {
     stop(`Node for ${processor} needs ${extra.join(', ')}, which a minimal system lacks`);
   }
   const output = join(release, `skein-linux-${processor}`);
-  writeFileSync(`${output}.partial`, assembleExecutable(node.executable), { mode: 0o755 });
+  writeFileSync(`${output}.partial`, executable, { mode: 0o755 });
   // A rename also replaces an executable that is running.
   renameSync(`${output}.partial`, output);
   return output;

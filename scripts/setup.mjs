@@ -7,8 +7,6 @@ import { fileURLToPath } from 'node:url';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const major = Number.parseInt(process.versions.node, 10);
 const REQUIRED_NODE = 26;
-/** The single executable embeds this Node, so the tests also run on it: see `with-embedded-node.mjs`. */
-const EMBEDDED_NODE = 24;
 
 function stop(sentence) {
   console.error(`skein: ${sentence}`);
@@ -73,7 +71,7 @@ if (process.platform === 'win32') {
     'this needs Linux or macOS. On Windows, clone Skein in WSL, and run this command there: `wsl --install` sets WSL up.',
   );
 }
-if (major < REQUIRED_NODE && major !== EMBEDDED_NODE) {
+if (major < REQUIRED_NODE) {
   stop(`Node ${process.versions.node} is too old; Skein needs Node ${REQUIRED_NODE} or newer.`);
 }
 if (!isInstalled()) {

@@ -4,7 +4,7 @@ import { deepEqual } from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 
-const PLUMBING = ['shell', 'client', 'output', 'start', 'exports'];
+const PLUMBING = ['shell', 'client', 'output', 'start'];
 /** Each may import the plumbing, and the features before it. */
 const FEATURES = [
   'objects',

@@ -45,7 +45,7 @@ export interface MachineNotes {
 export function mergeNotes(machines: readonly MachineNotes[]): readonly string[] {
   const all = machines.flatMap(({ name, notes }) =>
     [...new Set(notes)].map((note) => {
-      const own = `${name.replaceAll(/\W/g, '\\$&')}(?![\\w.-])`;
+      const own = `${RegExp.escape(name)}(?![\\w.-])`;
       // A remedy keeps the name, since it may be part of a command.
       const [sentence = '', ...remedy] = note.split(' -> ');
       const general = sentence

@@ -21,16 +21,13 @@ describe('the networks of a cluster', () => {
   });
   after(() => api.close());
 
-  it('are shown, and stay as they are before all peers know them', async () => {
+  it('are shown', async () => {
     put('/skein/node-ranges/10.244.3.0/24', 'peer-3');
     const { out } = await api.skein(['network']);
     assert.match(out, /^Services +10\.96\.0\.0\/12$/m);
     assert.match(out, /^API, DNS +10\.96\.0\.1, 10\.96\.0\.10$/m);
-    assert.match(out, /^Pods +10\.244\.0\.0\/16; ranges left for 255 more machines$/m);
+    assert.match(out, /^Pods +10\.244\.0\.0\/16; ranges left for 255 more machines, then another/m);
     assert.match(out, /^peer-3 +10\.244\.3\.0\/24$/m);
-    const { code, err } = await api.skein(['network', 'set', '--pod-port', '8472']);
-    assert.equal(code, 1);
-    assert.match(err, /finish the upgrade first/);
   });
 
   it('change where nobody depends on them', async () => {

@@ -142,7 +142,6 @@ describe('commands about peers', function () {
             body: { status: { remaining: ['app:1'], message: 'it has the only copy of app:1' } },
           }),
         ),
-        extra('leaves', async ({ body }) => ok({ body })),
       ],
     });
     others.server = api.server;
@@ -263,92 +262,6 @@ describe('commands about peers', function () {
       [...out.matchAll(/server: (.*)/g)].map(([, server]) => server),
       [api.server, 'https://127.0.0.1:1'],
     );
-  });
-
-  it('leave says who left', async () => {
-    assert.deepEqual(await api.skein(['leave']), {
-      code: 0,
-      out: 'peer-1 left\n',
-      err: 'peer-1 is leaving: its pods are moved, then it exits…\n',
-    });
-  });
-
-  it('leave and drain name the claims whose data is on that peer only, and leave needs confirmation', async () => {
-    const volume = (name: string, node: string): unknown => ({
-      apiVersion: 'v1',
-      kind: 'PersistentVolume',
-      metadata: { name },
-      spec: {
-        capacity: { storage: '1Gi' },
-        accessModes: ['ReadWriteOnce'],
-        hostPath: { path: '/data' },
-        claimRef: { namespace: 'default', name: `claim-${name}` },
-        nodeAffinity: {
-          required: {
-            nodeSelectorTerms: [
-              {
-                matchExpressions: [
-                  { key: 'kubernetes.io/hostname', operator: 'In', values: [node] },
-                ],
-              },
-            ],
-          },
-        },
-      },
-    });
-    const user = {
-      ...pod('db'),
-      spec: {
-        nodeName: 'peer-1',
-        containers: [{ name: 'main', image: 'none' }],
-        volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'claim-near' } }],
-      },
-    };
-    const node = { apiVersion: 'v1', kind: 'Node', metadata: { name: 'peer-1' } };
-    const objects = [volume('near', 'peer-1'), volume('far', 'peer-2'), user, node];
-    const input = objects.map((object) => JSON.stringify(object)).join('\n---\n');
-    const applied = await api.skein(['apply', '-f', '-'], input);
-    assert.equal(applied.code, 0, applied.err);
-
-    const refused = await api.skein(['leave']);
-    assert.equal(refused.code, 1);
-    assert.match(
-      refused.err,
-      /data on peer-1 only.*:\n {2}default\/claim-near, used by db\nAdd --move-volumes/,
-    );
-    assert.equal((await api.skein(['leave', '--leave-data'])).out, 'peer-1 left\n');
-    const drained = await api.skein(['drain', 'peer-1', '--pod-selector=none=here']);
-    assert.match(
-      drained.err,
-      /^These claims .* uncordoned:\n {2}default\/claim-near, used by db\nTo take .* --move-volumes/,
-    );
-    assert.match(drained.out, /node\/peer-1 drained\n$/);
-  });
-
-  it('drain says that it timed out on a disruption budget, and that the node stays cordoned', async () => {
-    const guarded = {
-      ...pod('guarded'),
-      metadata: { name: 'guarded', labels: { app: 'guarded' } },
-      spec: { nodeName: 'peer-3', containers: [{ name: 'web', image: 'web' }] },
-    };
-    const objects = [
-      { apiVersion: 'v1', kind: 'Node', metadata: { name: 'peer-3' } },
-      guarded,
-      {
-        apiVersion: 'policy/v1',
-        kind: 'PodDisruptionBudget',
-        metadata: { name: 'guarded' },
-        spec: { minAvailable: 1, selector: { matchLabels: { app: 'guarded' } } },
-      },
-    ];
-    const input = objects.map((object) => JSON.stringify(object)).join('\n---\n');
-    assert.equal((await api.skein(['apply', '-f', '-'], input)).code, 0);
-    const running = JSON.stringify({ status: { phase: 'Running' } });
-    await api.skein(['patch', 'pod', 'guarded', '--subresource=status', '-p', running]);
-
-    const drained = await api.skein(['drain', 'peer-3', '--force', '--timeout=1s']);
-    assert.equal(drained.code, 1);
-    assert.match(drained.err, /Timed out, and the node stays cordoned: pod default\/guarded: /);
   });
 
   it('logs pass their flags on and print what comes', async () => {

@@ -22,12 +22,6 @@ rm -f /usr/bin/node
 ! command -v node
 exec "$@"`;
 
-/** The path of the Node that the release embeds. */
-async function embeddedNode(): Promise<string> {
-  const ask = ['scripts/with-embedded-node.mjs', 'node', '--print', 'process.execPath'];
-  return (await run(process.execPath, ask)).out.trim();
-}
-
 describe('the single executable', function () {
   this.timeout(20 * 60_000);
   const executable = resolve(`dist/release/skein-linux-${process.arch}`);
@@ -59,6 +53,18 @@ describe('the single executable', function () {
       names.filter((name) => !minimal.has(name)),
       [],
     );
+  });
+
+  it("allocates and frees V8's table entries without libatomic, on several threads", async () => {
+    const churn = `
+      const bytes = Buffer.from('0061736d010000000105016000017f03020100070501016600000a06010400412a0b', 'hex');
+      let sum = 0;
+      for (let round = 0; round < 2000; round++)
+        sum += new WebAssembly.Instance(new WebAssembly.Module(bytes)).exports.f() - new Function('return 41 + 0 * ' + round)();
+      console.log(sum, require('node:fs').readFileSync('/proc/self/maps', 'utf8').includes('libatomic'));`;
+    const code = `for (const _ of [1, 2, 3]) new (require('node:worker_threads').Worker)(${JSON.stringify(churn)}, { eval: true });`;
+    const { out, err } = await run(executable, ['bin/node', '-e', code]);
+    assert.equal(out, '2000 false\n'.repeat(3), err);
   });
 
   it('is not made of a Node that needs another library', async () => {
@@ -138,7 +144,7 @@ describe('the single executable', function () {
     const words = ['first-flight', `--mesh-port=${mesh}`, `--api-port=${api}`];
     const home = join(directory, 'folder');
     mkdirSync(home);
-    const flight = startSpoken(home, await embeddedNode(), [PROGRAM, ...words]);
+    const flight = startSpoken(home, process.execPath, [PROGRAM, ...words]);
     await flight.says(/the service answers from 3 different pods/);
     flight.child.kill('SIGINT');
     assert.equal(await flight.exited, 0, flight.text());

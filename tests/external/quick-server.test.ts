@@ -1,6 +1,4 @@
 // An HTTPS request over an open connection, to a server that answers the handshake before the request has begun.
-//
-// Only the release's Node is sensitive to this, so the test is in the system suite.
 
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type AddressInfo, type Socket } from 'node:net';
-import { Duplex, PassThrough } from 'node:stream';
+import { PassThrough, type Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { startHttpTls } from '../../runtime/index.ts';
+import { duplexOf, startHttpTls } from '../../runtime/index.ts';
 import { createAuthority } from '../actors/api/certificates.ts';
 
 const LARGE_BYTES = 4 << 20;
@@ -15,7 +15,7 @@ const LARGE_BYTES = 4 << 20;
 function relayed(socket: Socket): Duplex {
   const output = new PassThrough();
   output.pipe(socket);
-  return Duplex.from({ readable: socket.pipe(new PassThrough()), writable: output })
+  return duplexOf({ readable: socket.pipe(new PassThrough()), writable: output })
     .on('error', () => undefined)
     .on('close', () => socket.destroy());
 }

@@ -36,7 +36,7 @@ export function drained(response: ServerResponse, mostBytes: number): Promise<vo
     };
     outlet.once('drain', onDrain);
     response.once('close', onClose);
-    // Node 24 hands a response's chunks to the socket on the next tick. The response counts bytes and the socket counts
+    // Node hands a response's chunks to the socket on the next tick. The response counts bytes and the socket counts
     // characters, so the socket may never fill, and then it emits no `drain`.
     process.nextTick(() => {
       if (outlet === response || outlet.writableNeedDrain || isGone(response)) return;

@@ -49,7 +49,7 @@ const OWN_BYTES = 96 * mebibyte;
 const YOUNG_BYTES = 48 * mebibyte;
 
 /**
- * V8's limit includes the young generation, which holds no lasting data. On a large machine, Node 24 reserves 192 MiB
+ * V8's limit includes the young generation, which holds no lasting data. On a large machine, Node reserves 192 MiB
  * for that, however small `--max-old-space-size` is.
  */
 function heapLimit(): number {

@@ -12,12 +12,15 @@ const E_PHOFF = 0x20;
 const E_PHNUM = 0x38;
 
 const PT_LOAD = 1;
+const PT_DYNAMIC = 2;
 const PT_NOTE = 4;
 const PT_PHDR = 6;
+const PF_X = 1;
 const PF_R = 4;
 const PROGRAM_HEADER_BYTES = 56;
 const NOTE_HEADER_BYTES = 12;
 const NOTE_ALIGNMENT = 4;
+const CODE_ALIGNMENT = 16;
 /** The largest page size of the supported kernels. */
 const PAGE_BYTES = 64 * 1024;
 
@@ -53,6 +56,17 @@ export function segmentsOf(elf: Buffer): readonly Segment[] {
   });
 }
 
+export const dynamicSegmentOf = (elf: Buffer): Segment =>
+  segmentsOf(elf).find(({ type }) => type === PT_DYNAMIC)!;
+
+/** Where the bytes at this address are in the file. */
+export function offsetOf(elf: Buffer, wanted: number): number {
+  const { address, offset } = segmentsOf(elf).find(
+    (one) => one.type === PT_LOAD && one.address <= wanted && wanted < one.address + one.fileBytes,
+  )!;
+  return wanted - address + offset;
+}
+
 function encodeSegment(segment: Segment): Buffer {
   const { type, flags, offset, address, fileBytes, memoryBytes, alignment } = segment;
   const header = Buffer.alloc(PROGRAM_HEADER_BYTES);
@@ -64,6 +78,20 @@ function encodeSegment(segment: Segment): Buffer {
 }
 
 const roundUp = (bytes: number, unit: number): number => Math.ceil(bytes / unit) * unit;
+
+/** Changes `elf`: writes the instructions into the padding after the program's own. Returns their address. */
+export function appendCode(elf: Buffer, code: Buffer): number {
+  const segments = segmentsOf(elf);
+  const index = segments.findIndex(({ type, flags }) => type === PT_LOAD && (flags & PF_X) !== 0);
+  const [text, next] = [segments[index]!, segments[index + 1]!];
+  const start = roundUp(text.fileBytes, CODE_ALIGNMENT);
+  const bytes = start + code.length;
+  if (text.offset + bytes > next.offset) throw new Error('the executable has no padding for code');
+  code.copy(elf, text.offset + start);
+  const headerAt = Number(elf.readBigUInt64LE(E_PHOFF)) + index * PROGRAM_HEADER_BYTES;
+  encodeSegment({ ...text, fileBytes: bytes, memoryBytes: bytes }).copy(elf, headerAt);
+  return text.address + start;
+}
 
 function encodeNote(name: string, content: Buffer): Buffer {
   const nameBytes = Buffer.byteLength(name) + 1;

@@ -9,13 +9,12 @@ import { captureProgram } from '../../../runtime/index.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { findMember } from './tar-member.ts';
 
-/** An LTS release. Node 25 and later link to libatomic, which a minimal Debian lacks. */
-export const NODE_VERSION = '24.24.0';
+export const NODE_VERSION = '26.15.1';
 /** The integrity hashes of the npm packages `node-linux-*`, which contain only Node's own files. */
 const INTEGRITY: Readonly<Record<string, string>> = {
-  x64: 'sha512-xYN4A7XAcYxmqIBttSk7fqc+bJzsZoID7vOkRt0Q15P21Sjc9NdoOQWk94YYs8LQNaCUhN7P0Kz0quC7Q6+/TA==',
+  x64: 'sha512-82fwYN3CqtVzekJVN9X42nvUc15qwR7kfgT0+njmxH/edUbwyqicOE+8pZ0CMxFqb1lZRi6kUjpoN7JQ5fkmLQ==',
   arm64:
-    'sha512-pxQg6NSyNSbDkc/kp1M+AiVWL5piml+GwA7qVlho/cwdJ/7EHbxWGlyM4rnaDtsSN6opRIRQb3mt0tzoslDotQ==',
+    'sha512-NK7EaNKQmgpHGI3bk48eZsXdgLUlg5Bj3kFw0xZqdDcNnZqlIZzcmUeR9NmMTIanFSIpVzrcTi9zOzfdFoyxFQ==',
 };
 export const ARCHITECTURES: readonly string[] = Object.keys(INTEGRITY);
 

@@ -5,6 +5,7 @@
 
 import { packageText } from '../../../runtime/index.ts';
 import { appendNote } from './elf.ts';
+import { withoutLibatomic } from './libatomic.ts';
 
 /** Lists the files of the package that an executable contains (scripts/bundle.mjs). */
 const FILE_LIST = 'dist/program/embedded-files.json';
@@ -19,6 +20,7 @@ const DISABLE_WARNING = 1;
 const INCLUDE_ASSETS = 8;
 /** NODE_OPTIONS applies. */
 const EXEC_ARGV_FROM_ENVIRONMENT = 1;
+const MAIN_IS_COMMONJS = 0;
 
 function encodeSize(size: number): Buffer {
   const bytes = Buffer.alloc(8);
@@ -34,10 +36,11 @@ const encodeFile = (name: string): readonly Buffer[] =>
 
 /** As `node --experimental-sea-config` writes it. The format is that of the pinned Node, and may change with it. */
 function encodeBlob(): Buffer {
-  const header = Buffer.alloc(9);
+  const header = Buffer.alloc(10);
   header.writeUInt32LE(MAGIC, 0);
   header.writeUInt32LE(DISABLE_WARNING | INCLUDE_ASSETS, 4);
   header.writeUInt8(EXEC_ARGV_FROM_ENVIRONMENT, 8);
+  header.writeUInt8(MAIN_IS_COMMONJS, 9);
   const assets = JSON.parse(packageText(FILE_LIST)) as readonly string[];
   return Buffer.concat([
     header,
@@ -50,7 +53,7 @@ function encodeBlob(): Buffer {
 export function assembleExecutable(node: Buffer): Buffer {
   const fuseAt = node.indexOf(`${FUSE}0`);
   if (fuseAt < 0) throw new Error('this Node does not support single executable applications');
-  const executable = appendNote(node, NOTE_NAME, encodeBlob());
+  const executable = appendNote(withoutLibatomic(node), NOTE_NAME, encodeBlob());
   executable.write('1', fuseAt + FUSE.length);
   return executable;
 }

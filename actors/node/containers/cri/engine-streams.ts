@@ -2,9 +2,10 @@
 
 import { request as askHttp } from 'node:http';
 import { request as askHttps } from 'node:https';
-import { Duplex, PassThrough, Readable } from 'node:stream';
+import { PassThrough, Readable, type Duplex } from 'node:stream';
 import { finished } from 'node:stream/promises';
 import {
+  duplexOf,
   asSkeinError,
   createSystemClock,
   failed,
@@ -233,7 +234,7 @@ function joinPort(spdy: SpdyClient, port: number): Duplex {
     const why = hasAnswered ? '' : (await errorText).trim();
     if (why !== '') throw new SkeinError('unavailable', `port ${port}: ${why}`);
   }
-  const connection = Duplex.from({
+  const connection = duplexOf({
     readable: Readable.from(received(), { objectMode: false }),
     writable: data,
   });

@@ -66,7 +66,7 @@ function alternativeNamesOf(certificate: X509Certificate): string | undefined {
   try {
     return certificate.subjectAltName?.replaceAll('DNS:', '');
   } catch {
-    // Node 24 throws if the extension has no names.
+    // Node throws if the extension has no names.
     return undefined;
   }
 }

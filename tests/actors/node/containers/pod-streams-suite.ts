@@ -52,7 +52,7 @@ export function pairedMeshes(): {
         // What a lost connection looks like at the other end.
         far.destroy();
       });
-      // Not on `close`: before that, Node 24 gives the other side a clean end, where the mesh gives it a reset.
+      // Not on `close`: before that, Node gives the other side a clean end, where the mesh gives it a reset.
       const destroy = far.destroy.bind(far);
       far.destroy = (error) => {
         if (!far.writableFinished) near.destroy();

@@ -14,7 +14,6 @@ import { loadedImagesResource } from '../../../../actors/resources/images/loaded
 import { type Client, type Request, withApi } from '../../../../cli/client/client.ts';
 import { blobOf, type ArchivedImage } from '../../../../cli/images/image-archive.ts';
 import { listLoadedImages, unloadImage, uploadImage } from '../../../../cli/images/image-upload.ts';
-import { refused } from '../../../../cli/shell/failure.ts';
 import { createSystemClock, failed, ok, SkeinError, unwrap } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { createMemoryMeshes } from './memory-meshes.ts';
@@ -195,22 +194,6 @@ describe('the upload of an image', () => {
     }
     zone.setDown('c');
     assert.match((await zone.upload('a', imageOf('4'))).warning ?? '', /stored only on a,/);
-  });
-
-  it('uses only the requests of release 0.2 with a peer of that release', async () => {
-    const zone = await openZone(directory, ['a']);
-    const json = (request: Request): Promise<unknown> =>
-      /"(replicate|fetch|encoding)"/.test(JSON.stringify(request.body))
-        ? Promise.reject(refused('unknown field', { code: 400, reason: 'BadRequest' }))
-        : zone.at('a').json(request);
-    const { warning } = await uploadImage(
-      withApi({ json, clock: createSystemClock() } as Client),
-      imageOf('1'),
-      'app:1',
-      UNINTERRUPTED,
-    );
-    assert.match(warning ?? '', /earlier release/);
-    assert.deepEqual(await zone.holders(imageOf('1')), ['a']);
   });
 
   it('is listed until it is unloaded', async () => {

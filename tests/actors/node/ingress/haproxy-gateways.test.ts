@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { connect, createServer as createTcpServer, type Server, type Socket } from 'node:net';
-import { connect as connectTls, createServer as createTlsServer } from 'node:tls';
+import { connect as connectTls, createServer as createTlsServer, TLSSocket } from 'node:tls';
 import { GATEWAY_KINDS } from '../../../../actors/objects/ingress/gateway/gateway-kinds.ts';
 import { missingPackages } from '../../../debian-packages.ts';
 import { skipBecause } from '../../../skip-because.ts';
@@ -78,7 +78,7 @@ describe('HAProxy in front of Gateways', function () {
       socket.on('data', (chunk: Buffer) => {
         text += chunk.toString();
         if (!text.endsWith(':hello')) return;
-        const shown = 'getPeerCertificate' in socket ? socket.getPeerCertificate().subject.CN : '';
+        const shown = socket instanceof TLSSocket ? socket.getPeerCertificate().subject.CN : '';
         text = `${text.split(':', 1)[0]} ${String(shown)}`.trim();
         socket.destroy();
       });

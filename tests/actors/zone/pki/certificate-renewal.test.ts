@@ -133,7 +133,7 @@ describe('join tokens in the log', () => {
     assert.ok(token.ok);
     const [kv] = store.view.range(tokensPrefix, tokensEnd).kvs;
     for (const encoding of ['base64', 'base64url', 'hex'] as const) {
-      const secret = Buffer.from(token.value.secret).toString(encoding).replace(/=+$/, '');
+      const secret: string = Buffer.from(token.value.secret).toString(encoding).replace(/=+$/, '');
       assert.ok(!kv!.value.includes(secret), encoding);
     }
   });

@@ -5,6 +5,7 @@ import type { Node, Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 import type { DutyDefinition } from '../../../../actors/zone/duties/duty.ts';
 import { replicationDuties } from '../../../../actors/zone/replication/replication-duties.ts';
 import { nodeLifecycleActor } from '../../../../actors/zone/replication/node-lifecycle/node-lifecycle-actor.ts';
+import { silenceActor } from '../../../../actors/zone/replication/node-lifecycle/silence-actor.ts';
 import { schedulingDuties } from '../../../../actors/zone/scheduling/scheduler-actor.ts';
 import type { UsageCollection } from '../../../../actors/objects/metrics/node-usage.ts';
 import type { CallService } from '../../../../actors/objects/routing/services/service-client.ts';
@@ -135,6 +136,8 @@ export async function createCluster(
       mesh,
       sparesForeignNodes,
     });
+    const probeKernel = (): Promise<boolean> => Promise.resolve(false);
+    peer.system.spawn('silence', silenceActor, { store, objects, mesh, probeKernel });
     startKubelet(peer, options);
   }
   const create: Cluster['create'] = async (kind, object) => {

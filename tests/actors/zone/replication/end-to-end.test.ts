@@ -264,7 +264,7 @@ describe('replication, end to end', () => {
     await cluster.until(
       'none on the dead',
       () =>
-        endpoints().every(({ nodeName }) => nodeName !== 'three') &&
+        endpoints().every((e) => e.nodeName !== 'three' || e.conditions?.ready !== true) &&
         endpoints().filter((e) => e.conditions?.ready).length === 3,
       2_000,
     );

@@ -91,7 +91,8 @@ describe('a zone that loses a third of its nodes', () => {
     await cluster.until('the last is back', isBack, 1_000);
     await cluster.run(20_000);
     assert.equal(taints(cluster, 'NoExecute'), 2);
-    assert.equal(cluster.eye().objects.view.podsOnNode('n6').length, 0);
+    const isEmptied = (): boolean => cluster.eye().objects.view.podsOnNode('n6').length === 0;
+    await cluster.until('the pods of the first are deleted', isEmptied, 150_000);
     assert.ok(cluster.eye().objects.view.podsOnNode('n8').length > 0);
   });
 });

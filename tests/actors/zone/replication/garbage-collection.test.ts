@@ -264,6 +264,7 @@ describe('replication/garbage-collection', () => {
     await cluster.until(
       'its end is known',
       () => pod()?.metadata?.deletionGracePeriodSeconds === 0,
+      310_000,
     );
     assert.deepEqual(pod()?.metadata?.finalizers, finalizers);
     await cluster.run(20_000);

@@ -85,6 +85,21 @@ describe('a maintenance', () => {
       assert.equal(await skein('get pods -n blog -o json'), before);
     }));
 
+  it('names the claims that have their data on a machine only, which leaves only with consent', () =>
+    runOnSite({ aws: 3 }, async (site) => {
+      const { skein, skeinFails } = site;
+      const node = await deployed(site);
+      assert.match(
+        await skeinFails(`leave --peer ${node}`),
+        /data on \S+ only.*:\n {2}shop\/data, used by db.*\nAdd --move-volumes/,
+      );
+      assert.match(
+        await skein(`drain ${node} --pod-selector=none=here`),
+        /These claims .* uncordoned:\n {2}shop\/data, used by db.*\nTo take .* --move-volumes[^]*drained/,
+      );
+      assert.match(await skein(`leave --peer ${node} --leave-data`), new RegExp(`${node} left`));
+    }));
+
   it('refuses a drain that would lose a pod before it cordons anything', () =>
     runOnSite({ aws: 2 }, async ({ skein, skeinFails, world }) => {
       const node = world.machines[1]!.member.name;

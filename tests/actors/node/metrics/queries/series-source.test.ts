@@ -9,7 +9,7 @@ import type { LocalQueryEngine } from '../../../../../actors/node/metrics/querie
 import type { LeafQuery } from '../../../../../actors/promql/leaf.ts';
 import { QueryError } from '../../../../../actors/promql/query-error.ts';
 import type { Member } from '../../../../../mesh/index.ts';
-import { ok } from '../../../../../runtime/index.ts';
+import { duplexOf, ok } from '../../../../../runtime/index.ts';
 import { createOwnTime } from '../../../../own-time.ts';
 
 const clock = createOwnTime();
@@ -18,10 +18,7 @@ type Handler = (from: string, header: unknown, stream: Duplex) => void;
 
 const ends = (): readonly [Duplex, Duplex] => {
   const [to, from] = [new PassThrough(), new PassThrough()];
-  return [
-    Duplex.from({ readable: from, writable: to }),
-    Duplex.from({ readable: to, writable: from }),
-  ];
+  return [duplexOf({ readable: from, writable: to }), duplexOf({ readable: to, writable: from })];
 };
 
 const question: LeafQuery = {

@@ -1,14 +1,20 @@
 // Which snapshots and files of a geo-replicated volume a node deletes.
 
 import { deepEqual } from 'node:assert/strict';
-import { Duplex, PassThrough } from 'node:stream';
+import { PassThrough } from 'node:stream';
 import { createVolumeLoop } from '../../../../../actors/node/storage/geo/volume-loop.ts';
 import type { GeoDependencies } from '../../../../../actors/node/storage/geo/volume-replication.ts';
 import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation/charter.ts';
 import type { ReplicatedClaim } from '../../../../../actors/objects/federation/charter.ts';
 import { snapshotName } from '../../../../../actors/objects/storage/geo-protocol.ts';
 import type { PullRequest } from '../../../../../actors/objects/storage/geo-protocol.ts';
-import { createRingLogger, createSimulation, ok, unwrap } from '../../../../../runtime/index.ts';
+import {
+  duplexOf,
+  createRingLogger,
+  createSimulation,
+  ok,
+  unwrap,
+} from '../../../../../runtime/index.ts';
 import { spawnOn } from '../../../../runtime/simulated-system.ts';
 import { createSimulatedSnapshotHost } from '../../../../simulation/simulated-snapshot-store.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
@@ -37,10 +43,10 @@ async function openPair(
     void primary.loop.serve(
       'b',
       request as PullRequest,
-      Duplex.from({ readable: there, writable: back }).on('error', () => undefined),
+      duplexOf({ readable: there, writable: back }).on('error', () => undefined),
     );
     return Promise.resolve(
-      ok(Duplex.from({ readable: back, writable: there }).on('error', () => undefined)),
+      ok(duplexOf({ readable: back, writable: there }).on('error', () => undefined)),
     );
   };
   const nodeIn = (zone: string) => {

@@ -74,12 +74,12 @@ describe('a voting zone', () => {
     ]);
   });
 
-  it('asks for new evidence by a reason, or in the words of release 0.3.0', () => {
+  it('asks for new evidence by a reason, whatever the words are', () => {
     const refusals = [
       { why: 'any words', reason: NOT_FENCED },
       { why: 'the writers of namespace shop in zone a may still be running' },
       { why: 'it does not respond' },
     ];
-    deepEqual(refusals.map(isNotFenced), [true, true, false]);
+    deepEqual(refusals.map(isNotFenced), [true, false, false]);
   });
 });

@@ -1,7 +1,7 @@
 // A small certificate authority that speaks ACME, for tests on loopback. It checks signatures, and each host by HTTP.
 
 import 'reflect-metadata';
-import { createHash, createPublicKey, randomUUID, verify, type JsonWebKey } from 'node:crypto';
+import { createHash, createPublicKey, randomUUID, verify, type webcrypto } from 'node:crypto';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import * as x509 from '@peculiar/x509';
@@ -25,7 +25,7 @@ interface Order {
 }
 
 interface Signed {
-  readonly head: { nonce: string; url: string; jwk?: JsonWebKey; kid?: string };
+  readonly head: { nonce: string; url: string; jwk?: webcrypto.JsonWebKey; kid?: string };
   readonly content: Readonly<Record<string, unknown>> | undefined;
 }
 
@@ -36,7 +36,7 @@ export async function createTestAcme(
 ): Promise<TestAcme> {
   const authority = await createAuthority('CN=test-acme');
   const numbers = new Set<string>();
-  const accounts = new Map<string, JsonWebKey>();
+  const accounts = new Map<string, webcrypto.JsonWebKey>();
   const orders = new Map<string, Order>();
   let signed = 0;
   let base = '';
@@ -46,7 +46,7 @@ export async function createTestAcme(
     numbers.add(one);
     return one;
   };
-  const thumbprint = ({ crv, kty, x, y }: JsonWebKey): string =>
+  const thumbprint = ({ crv, kty, x, y }: webcrypto.JsonWebKey): string =>
     createHash('sha256').update(JSON.stringify({ crv, kty, x, y })).digest('base64url');
 
   /** Who signed this, or why it does not count. */

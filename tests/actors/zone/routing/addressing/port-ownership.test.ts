@@ -52,7 +52,8 @@ const gateway = (port: number): Given => [
 ];
 
 /** Two machines, with the controllers and the port table of machine `a`. */
-async function createWorld() {
+/** `inherited` are objects from before the zone recorded the order of claims. */
+async function createWorld(...inherited: readonly Given[]) {
   const store = createMemoryStore();
   const objects = createObjects(store);
   const { view } = objects;
@@ -82,6 +83,7 @@ async function createWorld() {
       '',
     );
   }
+  for (const one of inherited) put(one);
   const controllers = [
     loadBalancerController(store, createPortWatch(store, view), [PEER_PORT]),
     ingressStatusController(createPortWatch(store, view), createRouteWatch(store, view)),
@@ -276,12 +278,13 @@ describe('a port on a machine', () => {
   });
 
   it('stays with the object that release 0.2.0 routed it to', async () => {
-    const world = await createWorld();
     const status = { loadBalancer: { ingress: [{ ip: A }, { ip: B }] } };
     const spec = { type: 'LoadBalancer', ports: [{ port: 80 }] };
-    world.put(ingress);
-    world.put(service('serving', spec, status));
-    await world.add(service('another', spec, status));
+    const world = await createWorld(
+      ingress,
+      service('serving', spec, status),
+      service('another', spec, status),
+    );
     assert.deepEqual([world.routed('serving'), world.routed('another')], [[80], []]);
     assert.deepEqual(
       [world.listed('Service', 'serving'), world.listed('Ingress', 'shop')],

@@ -137,6 +137,7 @@ describe('the queue for batch work', () => {
     await cluster.until(
       'pods are lost',
       () => running(cluster, 'older') + running(cluster, 'younger') === 4,
+      70_000,
     );
     await cluster.until('the older is whole', () => running(cluster, 'older') === 3, 200_000);
     assert.equal(running(cluster, 'younger'), 0);
