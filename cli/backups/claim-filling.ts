@@ -25,6 +25,14 @@ export interface ClaimChain {
   readonly usedBytes: number;
 }
 
+function formatOf({
+  changes,
+  snapshot,
+}: Record<'changes' | 'snapshot', object | undefined>): ClaimChain['format'] {
+  if (changes !== undefined) return 'changes';
+  return snapshot === undefined ? 'tar' : 'snapshots';
+}
+
 /** Refuses if a file is missing or has another passphrase, so call it before anything is changed. */
 export async function chainOf(backup: Backup, claim: NamedClaim): Promise<ClaimChain> {
   const { passphrase } = backup;
@@ -54,11 +62,10 @@ export async function chainOf(backup: Backup, claim: NamedClaim): Promise<ClaimC
     files.unshift(file);
     parent = (manifest.changes ?? manifest.snapshot)?.parent;
   }
-  const format = (changes && 'changes') ?? (snapshot && 'snapshots') ?? 'tar';
   return {
     files,
     passphrase,
-    format,
+    format: formatOf({ snapshot, changes }),
     createdAt: label.createdAt,
     usedBytes: changes?.usedBytes ?? 0,
   };
@@ -92,7 +99,6 @@ export async function uploadChain(
   { namespace, mount, leavesRoom }: Upload,
 ): Promise<void> {
   const { files, passphrase, format, usedBytes } = chain;
-  const isChanges = format === 'changes' || undefined;
   const send = async (
     content: AsyncIterable<Uint8Array>,
     link?: NonNullable<VolumeDataRequest['piece']>['link'],
@@ -110,17 +116,12 @@ export async function uploadChain(
         data: bytes.toString('base64'),
         isLast,
         link,
-        isChanges,
+        ...(format === 'changes' && { isChanges: true as const }),
         neededBytes,
       };
-      const { status } = await client.api
+      await client.api
         .volumeData(namespace)
-        .create<{ readonly status: { readonly isChanges?: true } }>(
-          { spec: { ...mount, piece } },
-          { timeoutMs: CHUNK_TIMEOUT_MS },
-        );
-      if (status.isChanges !== isChanges)
-        throw refused('the peer of its node cannot read the format of this backup: upgrade it');
+        .create({ spec: { ...mount, piece } }, { timeoutMs: CHUNK_TIMEOUT_MS });
       offset += bytes.length;
     };
     await put(Buffer.alloc(0), false, usedBytes);
@@ -146,7 +147,7 @@ export interface FilledClaim extends Omit<HeldClaim, 'isReadOnly'> {
   readonly from?: string | undefined;
 }
 
-/** Writes the files into the claim's volume, and lets its pods start. Other files stay. Returns the time of the files. */
+/** Writes the files into the claim's volume. Other files stay. Returns the time of the files. */
 export async function fillClaim(
   context: OperationContext,
   backup: Backup,
@@ -159,8 +160,15 @@ export async function fillClaim(
   await withMountedClaim(context, { ...claim, isReadOnly: false }, (mount) =>
     uploadChain(context, chain, { namespace, mount, leavesRoom: from !== undefined }),
   );
-  await context.client.api
+  return chain.createdAt;
+}
+
+/** Lets the pods of a filled claim start. */
+export async function releaseClaim(
+  { client }: OperationContext,
+  { namespace, name }: NamedClaim,
+): Promise<void> {
+  await client.api
     .persistentVolumeClaims(namespace)
     .patch(name, { metadata: { annotations: { [PENDING_RESTORE]: null } } });
-  return chain.createdAt;
 }

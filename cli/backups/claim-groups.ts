@@ -5,10 +5,11 @@ import type { ApiObject } from '../client/watch.ts';
 
 interface PodOwnerSpec extends Pick<PodSpec, 'volumes'> {
   readonly template?: { readonly spec?: PodOwnerSpec };
+  readonly volumeClaimTemplates?: readonly { readonly metadata?: { readonly name?: string } }[];
   readonly jobTemplate?: { readonly spec?: PodOwnerSpec };
 }
 
-function claimsIn(spec: PodOwnerSpec | undefined): readonly string[] {
+export function claimsIn(spec: PodOwnerSpec | undefined): readonly string[] {
   const inner = spec?.template ?? spec?.jobTemplate;
   if (inner !== undefined) return claimsIn(inner.spec);
   return Array.isArray(spec?.volumes)
@@ -16,9 +17,28 @@ function claimsIn(spec: PodOwnerSpec | undefined): readonly string[] {
     : [];
 }
 
+/** The claims of each pod of the object. Those of a StatefulSet's templates are looked for among `existing`. */
+function claimLists(
+  { metadata, spec }: ApiObject,
+  existing: readonly string[],
+): readonly (readonly string[])[] {
+  const shared = claimsIn(spec);
+  const { volumeClaimTemplates = [] }: PodOwnerSpec = spec ?? {};
+  const prefixes = volumeClaimTemplates.map((one) => `${one.metadata?.name}-${metadata?.name}-`);
+  const ordinalOf = (claim: string): string => claim.slice(claim.lastIndexOf('-') + 1);
+  const own = existing.filter((claim) =>
+    prefixes.some((prefix) => claim === prefix + ordinalOf(claim)),
+  );
+  return [shared, ...[...Map.groupBy(own, ordinalOf).values()].map((list) => [...shared, ...list])];
+}
+
 /** The claims that the workloads among `objects` connect with `claim`, directly or through other claims. */
-export function claimsBeside(claim: string, objects: readonly ApiObject[]): readonly string[] {
-  const lists = objects.map(({ spec }) => claimsIn(spec));
+export function claimsBeside(
+  claim: string,
+  objects: readonly ApiObject[],
+  existing: readonly string[] = [],
+): readonly string[] {
+  const lists = objects.flatMap((object) => claimLists(object, existing));
   const found = new Set([claim]);
   for (const one of found)
     for (const other of lists.filter((list) => list.includes(one)).flat()) found.add(other);

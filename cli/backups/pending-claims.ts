@@ -2,7 +2,7 @@
 
 import { asFailure, EXIT, refused } from '../shell/failure.ts';
 import { imagesIn, loadImages } from './backup-images.ts';
-import { fillClaim } from './claim-filling.ts';
+import { fillClaim, releaseClaim } from './claim-filling.ts';
 import { claimFileOf, copyOf, restoreArgumentsOf, type Backup } from './opened-backup.ts';
 import { podsWith } from '../storage/claim-holder.ts';
 import { isPodActive, podProblem, type NamedClaim } from '../storage/claim-pods.ts';
@@ -34,6 +34,7 @@ export async function fillPendingClaims(
         throw refused(`there is no file ${claimFileOf(backup, claim).path}`);
       await awaitPlacement(context, claim);
       const createdAt = await fillClaim(context, backup, claim);
+      await releaseClaim(context, claim);
       terminal.out(`Claim ${namespace}/${name} has its data as of ${createdAt}.\n`);
     } catch (error) {
       if (terminal.interrupted.aborted) throw error;

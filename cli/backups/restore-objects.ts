@@ -1,8 +1,10 @@
 // Restores objects from a backup into a running cluster, and fills each claim before the workloads that follow it.
 
 import { type Resource, fullName } from '../client/resources.ts';
-import { fillClaim } from './claim-filling.ts';
-import { replaceClaim } from './claim-replacement.ts';
+import { fillClaim, releaseClaim } from './claim-filling.ts';
+import { replaceClaims, type Replacement } from './claim-replacement.ts';
+import { hasPresentData, planReplacements, refuseMix, surveyClaims } from './replacement-plan.ts';
+import { awaitWorkloads } from './workload-health.ts';
 import { claimFileOf, copyOf, copyWarnings, goodCopyText, type Backup } from './opened-backup.ts';
 import type { ApiObject } from '../client/watch.ts';
 import type { Client } from '../client/client.ts';
@@ -22,6 +24,7 @@ const LEFT = 'already exists, left unchanged';
 const RESTORED = 'restored';
 const DELETION_TIMEOUT_MS = 15_000;
 const HELPER_TIMEOUT_MS = 60_000;
+const START_TIMEOUT_MS = 300_000;
 
 export interface RestoreOptions {
   readonly backup: Backup;
@@ -29,10 +32,21 @@ export interface RestoreOptions {
   readonly from?: string | undefined;
   /** Gives existing claims new volumes with the backup's data. */
   readonly replaces?: boolean;
+  /** Pods may find restored data in some of their claims, and present data in others. */
+  readonly isPartial?: boolean;
   readonly isDryRun: boolean;
   /** Also overwrites existing objects. */
   readonly overwrites: boolean;
 }
+
+const isClaim = ({ kind }: ApiObject): boolean => kind === 'PersistentVolumeClaim';
+
+const claimOf = ({ metadata }: ApiObject): NamedClaim => ({
+  namespace: metadata?.namespace ?? '',
+  name: metadata?.name ?? '',
+});
+
+const shownClaim = (name: string): string => `persistentvolumeclaim/${name}`;
 
 /** Prints the outcome for each object. Resolves with the failures after which it could continue. */
 export async function restoreObjects(
@@ -40,11 +54,88 @@ export async function restoreObjects(
   objects: readonly ApiObject[],
   options: RestoreOptions,
 ): Promise<readonly CommandFailure[]> {
+  const { terminal } = context;
+  const { backup, isDryRun, replaces = false, overwrites, isPartial = false } = options;
+  const claims = objects.filter(isClaim).map(claimOf);
+  const changed = claims.filter(
+    (claim) => replaces || (overwrites && copyOf(backup, claim) !== undefined),
+  );
+  const survey = await surveyClaims(context, claims[0]?.namespace ?? '', changed);
+  if (!isPartial) await refuseMix(survey, backup);
+  const replacements = replaces ? await planReplacements(survey, backup) : [];
+  const isReplaced = (object: ApiObject): boolean =>
+    replaces && isClaim(object) && hasPresentData(survey, claimOf(object).name);
+
+  const failures: CommandFailure[] = [];
+  for (const claim of objects.filter(isReplaced).map(claimOf)) {
+    terminal.err(copyWarnings(backup, claim));
+    if (copyOf(backup, claim) !== undefined) continue;
+    const why = `the backup has no data of it, so it was left unchanged.${goodCopyText(backup, claim)}`;
+    failures.push(refused(why));
+    terminal.err(`${shownClaim(claim.name)}: ${why}\n`);
+  }
+
+  // No pod starts on a filled claim, and no workload is created, until all claims have their data.
+  const others = objects.filter((object) => !isReplaced(object));
+  const end = objects.findLastIndex(isClaim) + 1;
+  const early = others.filter((object) => objects.indexOf(object) < end);
+  const first = await restoreEach(context, early, {
+    ...options,
+    all: objects,
+    holds: replacements.length > 0,
+  });
+  await replaceClaims(replacements, isDryRun, (name, outcome) =>
+    terminal.out(`${shownClaim(name)} ${outcome}\n`),
+  );
+  for (const { there, claim } of first.held) await releaseClaim(there, claim);
+  const second = await restoreEach(context, others.slice(early.length), {
+    ...options,
+    all: objects,
+    holds: false,
+  });
+  terminal.err(
+    emptyClaims(
+      options,
+      others.filter((object) => claimWithData(options, object) === undefined),
+    ),
+  );
+  if (!isDryRun) for (const replacement of replacements) await refuseFailingPods(replacement);
+  return [...failures, ...first.failures, ...second.failures];
+}
+
+async function refuseFailingPods({ context, namespace, claims }: Replacement): Promise<void> {
+  const names = claims.map(({ name }) => name);
+  const problem = await awaitWorkloads(context, namespace, START_TIMEOUT_MS, names);
+  if (problem !== undefined)
+    throw refused(
+      `The data of ${names.join(', ')} is restored, but ${problem}. See skein why -n ${namespace}. The old data is still there, and --at chooses an earlier backup.`,
+    );
+}
+
+interface RestoredObjects {
+  readonly failures: readonly CommandFailure[];
+  /** The claims that have got their data, and whose pods still wait. */
+  readonly held: readonly { readonly there: OperationContext; readonly claim: NamedClaim }[];
+}
+
+interface StageOptions extends RestoreOptions {
+  /** The objects of the whole restore. */
+  readonly all: readonly ApiObject[];
+  /** Whether the pods of filled claims go on waiting. */
+  readonly holds: boolean;
+}
+
+async function restoreEach(
+  context: StorageContext,
+  objects: readonly ApiObject[],
+  options: StageOptions,
+): Promise<RestoredObjects> {
   const { client, terminal } = context;
   const { backup, from, isDryRun } = options;
   const known = await context.resources();
   const failures: CommandFailure[] = [];
   const filled = new Set<string>();
+  const held: RestoredObjects['held'][number][] = [];
   for (const object of objects) {
     const { apiVersion = '', kind = '' } = object;
     const resource = known.ofKind(apiVersion, kind) ?? known.named(kind);
@@ -52,12 +143,6 @@ export async function restoreObjects(
     const claim = claimWithData(options, object);
     let outcome: string;
     try {
-      if (
-        options.replaces === true &&
-        kind === 'PersistentVolumeClaim' &&
-        (await tryToReplace(context, object, name, options))
-      )
-        continue;
       outcome =
         claim === undefined
           ? await restoreObject(context, resource, object, options, false)
@@ -84,12 +169,20 @@ export async function restoreObjects(
 
     // The files are restored before the pods that use the claim are created.
     const isNew = outcome === RESTORED;
-    const companions = claimsBeside(claim.name, objects).filter((other) => filled.has(other));
+    const companions = claimsBeside(claim.name, options.all).filter((other) => filled.has(other));
     const createdAt = await inZoneOfClaim(context, claim, isNew, async (there) => {
       const { spec } = await there.client.api
         .persistentVolumeClaims(claim.namespace)
         .get(claim.name);
-      return fillClaim(there, backup, { ...claim, from, companions, volumeName: spec?.volumeName });
+      const time = await fillClaim(there, backup, {
+        ...claim,
+        from,
+        companions,
+        volumeName: spec?.volumeName,
+      });
+      if (options.holds) held.push({ there, claim });
+      else await releaseClaim(there, claim);
+      return time;
     }).catch(async (error: unknown) => {
       // The command ends, because workloads that are restored after a claim would start with missing or partial data.
       const { message: why, exitCode } = asFailure(error);
@@ -106,43 +199,13 @@ export async function restoreObjects(
     filled.add(claim.name);
     terminal.out(`${name} has its data as of ${createdAt}\n`);
   }
-  const withoutData = objects.filter((object) => claimWithData(options, object) === undefined);
-  terminal.err(emptyClaims(options, withoutData));
-  return failures;
+  return { failures, held };
 }
 
 const savedAs = ({ namespace, name }: NamedClaim, from: string | undefined): NamedClaim => ({
   namespace: from ?? namespace,
   name,
 });
-
-/** False if the claim has no data to replace, and is restored like any other. */
-async function tryToReplace(
-  context: StorageContext,
-  object: ApiObject,
-  shown: string,
-  { backup, isDryRun }: RestoreOptions,
-): Promise<boolean> {
-  const { namespace = '', name = '' } = object.metadata ?? {};
-  const claim = { namespace, name };
-  return inZoneOfClaim(context, claim, false, async (there) => {
-    const found = await there.client.api
-      .persistentVolumeClaims(namespace)
-      .find(name, { isOfOwnZone: true });
-    if (
-      found === undefined ||
-      found.metadata.deletionTimestamp !== undefined ||
-      isRestorePending(found)
-    )
-      return false;
-    if (copyOf(backup, claim) === undefined)
-      throw refused(
-        `the backup has no data of it, so it was left unchanged.${goodCopyText(backup, claim)}`,
-      );
-    context.terminal.out(`${shown} ${await replaceClaim(there, backup, claim, isDryRun)}\n`);
-    return true;
-  });
-}
 
 /** The claim, if the backup has its files. */
 function claimWithData(

@@ -3,6 +3,7 @@
 import type { Stored } from '../../actors/index.ts';
 import type { OperationContext } from '../client/session.ts';
 import { waitFor } from '../client/waiting.ts';
+import { claimsIn } from './claim-groups.ts';
 import { isPodActive, podProblem } from '../storage/claim-pods.ts';
 
 /** A database without a probe is ready for a moment before it gives up on damaged files. */
@@ -35,16 +36,19 @@ function whyNotReady(pod: Stored<'Pod'>): string | undefined {
 async function readHealth(
   { client: { api } }: OperationContext,
   namespace: string,
+  claims: readonly string[] | undefined,
 ): Promise<Health> {
   const ownZone = { isOfOwnZone: true };
   const [deployments, sets, all] = await Promise.all([
-    api.deployments(namespace).list(ownZone),
-    api.statefulSets(namespace).list(ownZone),
+    claims === undefined ? api.deployments(namespace).list(ownZone) : [],
+    claims === undefined ? api.statefulSets(namespace).list(ownZone) : [],
     api.pods(namespace).list(ownZone),
   ]);
-  const pods = all.filter(
-    (pod) => isPodActive(pod) && (pod.spec?.restartPolicy ?? 'Always') === 'Always',
-  );
+  const isMeant = ({ spec }: Stored<'Pod'>): boolean =>
+    claims === undefined || claimsIn(spec).some((claim) => claims.includes(claim));
+  const pods = all
+    .filter(isMeant)
+    .filter((pod) => isPodActive(pod) && (pod.spec?.restartPolicy ?? 'Always') === 'Always');
   const short = [...deployments, ...sets].find(
     ({ spec, status }) => (status?.readyReplicas ?? 0) < (spec?.replicas ?? 1),
   );
@@ -61,16 +65,17 @@ async function readHealth(
   };
 }
 
-/** Of all namespaces for ''. Resolves with the reason if they do not. */
+/** Of all namespaces for ''. With `claims`, only the pods that use them. Resolves with the reason if they do not. */
 export async function awaitWorkloads(
   context: OperationContext,
   namespace: string,
   timeoutMs: number,
+  claims?: readonly string[],
 ): Promise<string | undefined> {
   const { client, terminal } = context;
   let stable = { sinceMs: Infinity, restarts: 0 };
   const read = async (): Promise<Health & { readonly isStable: boolean }> => {
-    const health = await readHealth(context, namespace);
+    const health = await readHealth(context, namespace, claims);
     const nowMs = client.clock.monotonicMs();
     const hasStayed = health.restarts === stable.restarts && stable.sinceMs < nowMs;
     if (health.problem !== undefined || !hasStayed)

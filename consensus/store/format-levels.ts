@@ -124,6 +124,7 @@ export const LEVELS = [
     brings: {
       migrations:
         'Stored data is converted by migrations, and the zone records which have completed.',
+      'wide-restores': 'A restore may replace claims on several machines, and more than 16.',
     },
   },
 ] as const;

@@ -4,7 +4,7 @@
 //   \__________________________________________________________________________--> failed
 //
 // A duty writes the move. The machines at both ends write its progress. Until `starting`, the claims have their old
-// volumes, to which a move never writes.
+// volumes, to which a move never writes. No pod starts on an old volume from `stopping` on, so none finds a mix.
 
 import { z } from 'zod';
 import { defineRecords, type RecordValue, type TypedRecords } from '../../../consensus/index.ts';
@@ -20,7 +20,15 @@ const moveSchema = z.object({
   /** Part of the names of the move's pods and claims. */
   id: z.string(),
   /** Each claim with the volume that it had at the start, and the class of its new volume. */
-  claims: z.array(z.object({ name: z.string(), volume: z.string(), className: z.string() })),
+  claims: z.array(
+    z.object({
+      name: z.string(),
+      volume: z.string(),
+      className: z.string(),
+      /** Set if a restore fills its new volume on another machine than the move's. From format level 6 on. */
+      node: z.string().optional(),
+    }),
+  ),
   /** The machine on which the new volumes are filled. */
   node: z.string(),
   phase: z.enum([
@@ -44,12 +52,16 @@ const moveSchema = z.object({
   /** What the move waits for, or why it has failed. */
   problem: z.object({ why: z.string(), sinceMs: z.number() }).optional(),
   isCancelled: z.boolean().optional(),
-  /** Present if a client fills the new volume from a backup, instead of the machines from the old volume. */
+  /** Why the move fails, while it discards more copies than one transaction can. From format level 6 on. */
+  abandonedFor: z.string().optional(),
+  /** Present if a client fills the new volumes from a backup, instead of the machines from the old volumes. */
   restore: z
     .object({
       /** Identifies the backup. */
       source: z.string(),
+      /** The size of the first claim's files, and those of the others. */
       usedBytes: z.number(),
+      otherBytes: z.array(z.number()).optional(),
       /** When the client last said that it is still at work. */
       renewedMs: z.number(),
       isFilled: z.boolean().optional(),
@@ -88,10 +100,22 @@ export const progressRecords: TypedRecords<MoveProgress> = defineRecords<MovePro
 
 export const hasEnded = ({ phase }: VolumeMove): boolean => phase === 'done' || phase === 'failed';
 
-/** The label of the two holder pods, which keep the old and the new volumes mounted. */
+/** The label of the holder pods, which keep the old and the new volumes mounted. */
 export const MOVE_LABEL = 'skein.dev/volume-move';
 export type MoveEnd = 'source' | 'target';
-export const holderName = ({ id }: VolumeMove, end: MoveEnd): string => `skein-move-${id}-${end}`;
+
+/** The machines on which the new volumes are filled. Each has a holder pod. */
+export const targetNodes = ({
+  node,
+  claims,
+}: Pick<VolumeMove, 'node' | 'claims'>): readonly string[] => [
+  ...new Set([node, ...claims.map((claim) => claim.node ?? node)]),
+];
+
+export function holderName(move: VolumeMove, end: MoveEnd, targetNode = move.node): string {
+  const name = `skein-move-${move.id}-${end}`;
+  return targetNode === move.node ? name : `${name}-${targetNodes(move).indexOf(targetNode)}`;
+}
 
 /** The annotation of a claim that a move fills. Its value is the name of the claim that moves. */
 export const NEW_VOLUME_OF = 'skein.dev/new-volume-of';

@@ -1,6 +1,7 @@
 // Checks a request to move claims, and chooses their machine. Pure.
 
 import { z } from 'zod';
+import { hasLevelFeature } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
 import type { Stored } from '../../kinds/kinds.ts';
@@ -25,6 +26,7 @@ import {
   hasEnded,
   isAuxiliaryClaim,
   moveRecords,
+  targetNodes,
   type VolumeMove,
 } from '../../objects/storage/volume-moves.ts';
 import { targetClaim } from '../../zone/storage/moves/move-objects.ts';
@@ -35,14 +37,18 @@ import type { ForecastFacts } from './forecast-facts.ts';
 type Claim = Stored<'PersistentVolumeClaim'>;
 type Sources = Pick<ForecastFacts, 'view' | 'records' | 'tryPlacement'>;
 
+/** The claims that one transaction switches. A restore may have more. */
 const CLAIMS_LIMIT = 16;
+const RESTORED_CLAIMS_LIMIT = 1_000;
 
 export const moveSpec = z.object({
   claims: z
     .array(z.string())
     .min(1)
-    .max(CLAIMS_LIMIT)
-    .describe('Claims that their pods use together with these follow them to another machine.'),
+    .max(RESTORED_CLAIMS_LIMIT)
+    .describe(
+      'Up to 16, except with `restore`. Claims that their pods use together with these follow them to another machine.',
+    ),
   node: z
     .string()
     .optional()
@@ -51,10 +57,14 @@ export const moveSpec = z.object({
     ),
   storageClassName: z.string().optional().describe('Default: the class that each claim has.'),
   restore: z
-    .object({ source: z.string().max(512), usedBytes: z.number().min(0) })
+    .object({
+      source: z.string().max(512),
+      usedBytes: z.number().min(0),
+      otherBytes: z.array(z.number().min(0)).max(RESTORED_CLAIMS_LIMIT).optional(),
+    })
     .optional()
     .describe(
-      'The client fills the new volume of one claim from a backup, through `status.upload`.',
+      "The client fills the new volumes from a backup, through `status.upload`. `usedBytes` is the size of the first claim's files, and `otherBytes` has those of the others.",
     ),
   upload: z
     .object({ id: z.string(), isDone: z.boolean() })
@@ -177,16 +187,111 @@ function chooseNode(
     : ok(node);
 }
 
+type PlannedMove = Pick<VolumeMove, 'id' | 'claims' | 'node'>;
+
+interface MoveRequest {
+  readonly namespace: string;
+  readonly spec: MoveSpec;
+  readonly id: string;
+}
+
+const machinesOfClaim = ({ view }: Sources, namespace: string, name: string): readonly string[] =>
+  machinesOf(view, volumeOf(view, view.get('PersistentVolumeClaim', namespace, name)));
+
+/** The machine on which the claims are used, or else one that has the data of the first. */
+const presentNode = (
+  sources: Sources,
+  namespace: string,
+  names: readonly string[],
+): string | undefined =>
+  claimUsers(sources.view, namespace, names).find(({ spec }) => spec?.nodeName)?.spec?.nodeName ??
+  machinesOfClaim(sources, namespace, names[0]!)[0];
+
+const isElsewhere = (machines: readonly string[], node: string | undefined): boolean =>
+  machines.length > 0 && node !== undefined && !machines.includes(node);
+
+/** The move of these claims to one of the usable machines. */
+function planOnOneNode(
+  sources: Sources,
+  { namespace, spec, id }: MoveRequest,
+  names: readonly string[],
+  isUsable: (node: string) => boolean,
+): Result<PlannedMove> {
+  const { view } = sources;
+  const get = (name: string): Claim => view.get('PersistentVolumeClaim', namespace, name)!;
+  const claims = names.map((name) => ({
+    name,
+    volume: get(name).spec?.volumeName ?? '',
+    className:
+      (spec.claims.includes(name) ? spec.storageClassName : undefined) ?? storageClassOf(get(name)),
+  }));
+  for (const { name, className } of claims) {
+    const object = targetClaim({ id }, get(name), className, 0);
+    const why =
+      claimObstacle(sources, get(name), className) ??
+      restartObstacle(claimUsers(view, namespace, [name])) ??
+      quotaRefusal(view, namespace, { kind: 'PersistentVolumeClaim', object })?.message;
+    if (why !== undefined) return invalid(`cannot move the claim ${name}: ${why}`);
+  }
+  const here = presentNode(
+    sources,
+    namespace,
+    names.filter((name) => spec.claims.includes(name)),
+  );
+  const apart = names.find((name) => isElsewhere(machinesOfClaim(sources, namespace, name), here));
+  if (apart !== undefined)
+    return invalid(
+      `the claims ${names[0]} and ${apart} are on different machines: move them one after the other`,
+    );
+  const node = chooseNode(sources, namespace, { id, claims }, isUsable);
+  return node.ok
+    ? ok({ id, claims, node: node.value })
+    : invalid(`cannot move ${names.join(', ')}: ${node.error.message}`);
+}
+
+/** Claims that pods use together on one machine get their new volumes on one machine: the same, if they fit. */
+function planRestore(sources: Sources, request: MoveRequest): Result<PlannedMove> {
+  const { namespace, spec, id } = request;
+  const asked = [...new Set(spec.claims)];
+  const placed = new Map<string, PlannedMove['claims'][number]>();
+  for (const first of asked) {
+    if (placed.has(first)) continue;
+    const here = presentNode(sources, namespace, [first]);
+    const follows = (name: string): boolean =>
+      asked.includes(name) &&
+      !placed.has(name) &&
+      !isElsewhere(machinesOfClaim(sources, namespace, name), here);
+    const names = relatedClaims(sources.view, namespace, [first], follows);
+    const besideOld = planOnOneNode(sources, request, names, (node) => node === (here ?? node));
+    const anywhere = besideOld.ok ? besideOld : planOnOneNode(sources, request, names, () => true);
+    if (!anywhere.ok) return besideOld;
+    const { claims, node } = anywhere.value;
+    for (const claim of claims) placed.set(claim.name, { ...claim, node });
+  }
+  const node = placed.get(asked[0]!)!.node!;
+  const claims = asked
+    .map((name) => placed.get(name)!)
+    .map((claim) => (claim.node === node ? { ...claim, node: undefined } : claim));
+  const isWide = claims.length > CLAIMS_LIMIT || targetNodes({ claims, node }).length > 1;
+  if (isWide && !hasLevelFeature(sources.records, 'wide-restores'))
+    return invalid(
+      `until skein upgrade finish, a restore replaces at most ${CLAIMS_LIMIT} claims, all on one machine: finish the upgrade, or name the claims of one machine at a time`,
+    );
+  return ok({ id, claims, node });
+}
+
 /** The move that does what the request asks for, unless something that can be known in advance would make it fail. */
 export function planRequest(
   sources: Sources,
   namespace: string,
   spec: MoveSpec,
   id: string,
-): Result<Pick<VolumeMove, 'id' | 'claims' | 'node'>> {
+): Result<PlannedMove> {
   const { view, records } = sources;
-  if (spec.restore !== undefined && spec.claims.length > 1)
-    return invalid('spec.restore: name one claim');
+  if (spec.restore === undefined && spec.claims.length > CLAIMS_LIMIT)
+    return invalid(
+      `spec.claims: has ${spec.claims.length} claims, but at most ${CLAIMS_LIMIT} move at once: name fewer`,
+    );
   const get = (name: string): Claim | undefined =>
     view.get('PersistentVolumeClaim', namespace, name);
   const asked = [...new Set(spec.claims)];
@@ -204,15 +309,14 @@ export function planRequest(
         ? `${spec.node} is a zone. To take geo-replicated volumes there, run skein move ${namespace} --to ${spec.node}`
         : `this zone has no machine "${spec.node}": skein get nodes lists them`,
     );
-  const machines = (name: string): readonly string[] => machinesOf(view, volumeOf(view, get(name)));
-  const here =
-    claimUsers(view, namespace, asked).find(({ spec: one }) => one?.nodeName)?.spec?.nodeName ??
-    machines(asked[0]!)[0];
+  const request = { namespace, spec, id };
+  if (spec.restore !== undefined) return planRestore(sources, request);
+  const machines = (name: string): readonly string[] => machinesOfClaim(sources, namespace, name);
+  const here = presentNode(sources, namespace, asked);
   const isSameClass = asked.every(
     (name) => storageClassOf(get(name)!) === (spec.storageClassName ?? storageClassOf(get(name)!)),
   );
   if (
-    spec.restore === undefined &&
     isSameClass &&
     (spec.node === undefined
       ? spec.storageClassName !== undefined
@@ -222,53 +326,20 @@ export function planRequest(
       `the claim ${asked[0]} has the class ${storageClassOf(get(asked[0]!)!)}${spec.node === undefined ? '' : ` and its data on ${spec.node}`} already`,
     );
 
-  const attempt = (
-    names: readonly string[],
-    isUsable: (node: string) => boolean,
-  ): ReturnType<typeof planRequest> => {
-    const claims = names.map((name) => ({
-      name,
-      volume: get(name)!.spec?.volumeName ?? '',
-      className:
-        (asked.includes(name) ? spec.storageClassName : undefined) ?? storageClassOf(get(name)!),
-    }));
-    for (const { name, className } of claims) {
-      const object = targetClaim({ id }, get(name)!, className, 0);
-      const why =
-        claimObstacle(sources, get(name)!, className) ??
-        restartObstacle(claimUsers(view, namespace, [name])) ??
-        quotaRefusal(view, namespace, { kind: 'PersistentVolumeClaim', object })?.message;
-      if (why !== undefined) return invalid(`cannot move the claim ${name}: ${why}`);
-    }
-    const apart = names.find(
-      (name) => machines(name).length > 0 && here !== undefined && !machines(name).includes(here),
-    );
-    if (apart !== undefined)
-      return invalid(
-        `the claims ${names[0]} and ${apart} are on different machines: move them one after the other`,
-      );
-    const node = chooseNode(sources, namespace, { id, claims }, isUsable);
-    return node.ok
-      ? ok({ id, claims, node: node.value })
-      : invalid(`cannot move ${names.join(', ')}: ${node.error.message}`);
-  };
-
-  if (spec.restore !== undefined) {
-    const besideOld = attempt(asked, (node) => node === (here ?? node));
-    const anywhere = besideOld.ok ? besideOld : attempt(asked, () => true);
-    return anywhere.ok ? anywhere : besideOld;
-  }
   const inPlace =
     !isSameClass && (spec.node ?? here) === here
-      ? attempt(asked, (node) => node === (here ?? node))
+      ? planOnOneNode(sources, request, asked, (node) => node === (here ?? node))
       : undefined;
   if (inPlace !== undefined && (inPlace.ok || spec.node !== undefined)) return inPlace;
   const follows = (name: string): boolean =>
     machines(name).length > 0 &&
     !machines(name).includes(spec.node ?? '') &&
     !isEphemeral(get(name)!);
-  const elsewhere = attempt(relatedClaims(view, namespace, asked, follows), (node) =>
-    spec.node === undefined ? node !== here : node === spec.node,
+  const elsewhere = planOnOneNode(
+    sources,
+    request,
+    relatedClaims(view, namespace, asked, follows),
+    (node) => (spec.node === undefined ? node !== here : node === spec.node),
   );
   return elsewhere.ok ? elsewhere : (inPlace ?? elsewhere);
 }

@@ -43,7 +43,7 @@ export interface VolumeMoveObject {
     readonly message: string | undefined;
     /** How long the pods were stopped, once they are ready again. */
     readonly stoppedSeconds: number | undefined;
-    /** Present if the move restores a backup: the pod that mounts the new volume, and that volume's claim. */
+    /** Present if the move restores a backup: the pod that mounts the first new volume, and that volume's claim. */
     readonly upload?:
       | {
           readonly id: string;
@@ -51,6 +51,8 @@ export interface VolumeMoveObject {
           readonly isDone: boolean;
           readonly pod: string;
           readonly claim: string;
+          /** The same for the other claims. Absent if there are none. */
+          readonly others?: readonly { readonly pod: string; readonly claim: string }[];
         }
       | undefined;
   };
@@ -85,12 +87,16 @@ export function volumeMoves({
       phase === 'done' && stopped?.readyPods
         ? Math.ceil((sinceMs - stopped.atMs) / 1_000)
         : undefined;
+    const [first, ...others] = move.claims.map((claim) => ({
+      pod: holderName(move, 'target', claim.node),
+      claim: auxiliaryClaimName(move, claim.name, 'new'),
+    }));
     const upload = move.restore && {
       id: move.id,
       source: move.restore.source,
       isDone: move.restore.isFilled === true,
-      pod: holderName(move, 'target'),
-      claim: auxiliaryClaimName(move, name, 'new'),
+      ...first!,
+      ...(others.length > 0 && { others }),
     };
     const zone =
       Object.keys(charterOf(records)?.zones ?? {}).length > 1 ? ownZone(records) : undefined;

@@ -129,6 +129,7 @@ async function restoreInPlace(
     isDryRun,
     overwrites,
     replaces: args.isSet('replace') === true,
+    isPartial: args.isSet('partial') === true,
   });
   return failure?.exitCode ?? (hasImages ? EXIT.done : EXIT.refused);
 }
@@ -139,6 +140,8 @@ async function restore(invocation: Invocation): Promise<number | void> {
   const isNarrowed = args.text('namespace') !== undefined || targetArgs.length > 0;
   const changesExisting = args.isSet('overwrite') === true || args.isSet('replace') === true;
   const into = args.text('into');
+  if (args.isSet('partial') === true && !changesExisting)
+    throw wrongUsage('--partial needs --replace or --overwrite.');
   if (args.isSet('volumes') === true) {
     if (
       location === undefined ||
@@ -183,9 +186,10 @@ export const restoreCommand: Command = {
     list: { help: 'show the backups and their claims' },
     ...atFlag,
     replace: {
-      help: 'give existing claims a new volume with the saved data, and keep the old one',
+      help: 'switch existing claims together to new volumes with the saved data, and keep the old ones',
     },
     overwrite: { help: 'also overwrite existing objects' },
+    partial: { help: 'restore claims although their pods have others that keep their data' },
     into: { value: 'NAMESPACE', help: 'start an isolated copy in this new namespace' },
     ...copyFlags,
     volumes: {

@@ -42,29 +42,31 @@ const MIB = 1024 ** 2;
 const PROVISIONING_ANNOTATIONS =
   /^volume(\.beta)?\.kubernetes\.io\/(selected-node|storage-provisioner)$/;
 
-/** The holder of the new volumes goes through the scheduler, which has them provisioned on its node. */
-export function moveHolder(
-  namespace: string,
-  move: VolumeMove,
-  end: MoveEnd,
-  sourceNode?: string,
-): Pod {
+/**
+ * The holder of new volumes goes through the scheduler, which has them provisioned on its node. `node` is that of the
+ * old volumes, if it is known, or one of the move's target nodes.
+ */
+export function moveHolder(namespace: string, move: VolumeMove, end: MoveEnd, node?: string): Pod {
   const isSource = end === 'source';
-  const [claim = '', ...companions] = move.claims.map(({ name }) =>
-    isSource ? name : auxiliaryClaimName(move, name, 'new'),
-  );
+  const targetNode = isSource ? move.node : (node ?? move.node);
+  const [claim = '', ...companions] = move.claims
+    .filter((one) => (one.node ?? move.node) === targetNode)
+    .map(({ name }) => (isSource ? name : auxiliaryClaimName(move, name, 'new')));
   const { metadata, spec, ...pod } = holderPod({
-    name: holderName(move, end),
+    name: holderName(move, end, targetNode),
     namespace,
     claim,
     companions,
     isReadOnly: isSource,
-    node: isSource ? sourceNode : undefined,
+    node: isSource ? node : undefined,
   });
   return {
     ...pod,
     metadata: { ...metadata, labels: { [MOVE_LABEL]: move.id } },
-    spec: { ...spec!, ...(!isSource && { nodeSelector: { 'kubernetes.io/hostname': move.node } }) },
+    spec: {
+      ...spec!,
+      ...(!isSource && { nodeSelector: { 'kubernetes.io/hostname': targetNode } }),
+    },
   };
 }
 

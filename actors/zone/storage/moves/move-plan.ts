@@ -1,5 +1,6 @@
 // Decides the next step of a volume move. Pure. `actors/objects/storage/volume-moves.ts` shows the phases.
 
+import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { unchangedKey } from '../../../../consensus/index.ts';
 import { unreachable } from '../../../../runtime/index.ts';
 import { isNodeReady } from '../../../kinds/core/node-status.ts';
@@ -9,14 +10,18 @@ import { zoneRefusal } from '../../../objects/federation/claim-zones.ts';
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectWrite } from '../../../objects/objects.ts';
 import { trialObstacle } from '../../../objects/scheduling/trial-placement.ts';
-import { claimUsers, restartObstacle } from '../../../objects/storage/claim-users.ts';
+import { claimUsers, restartObstacle, usesAnyOf } from '../../../objects/storage/claim-users.ts';
 import {
   auxiliaryClaimName,
+  holderName,
   moveRecords,
+  MOVING,
   progressRecords,
+  targetNodes,
   type MoveEnd,
 } from '../../../objects/storage/volume-moves.ts';
 import { NO_PLAN, parseWorkKey, type Moment, type Plan } from '../../duties/controller.ts';
+import { PLAN_LIMIT } from '../../duties/plan-size.ts';
 import {
   moveHolder,
   switchVolumes,
@@ -30,10 +35,11 @@ import {
   enter,
   failure,
   holderDeletions,
-  holderOf,
   holdersOf,
+  inBatches,
   isScheduled,
   isStopOverdue,
+  pairOf,
   pairsOf,
   RESTART_TIMEOUT_MS,
   userDeletions,
@@ -67,26 +73,46 @@ function copyProblem(facts: MoveFacts): string | undefined {
 
 /** Creates the pods that mount the volumes, also after somebody has deleted them. */
 function ensureHolders(facts: MoveFacts, ends: readonly MoveEnd[]): Step | undefined {
-  const sourceNode = facts.users.find(isScheduled)?.spec?.nodeName;
-  const missing = ends.filter((end) => holderOf(facts, end) === undefined);
-  return missing.length === 0
-    ? undefined
-    : create(
-        facts,
-        missing.map((end) => moveHolder(facts.namespace, facts.move, end, sourceNode)),
-      );
+  const { view, namespace, move, users } = facts;
+  const holdersAt = (end: MoveEnd): readonly Pod[] =>
+    end === 'source'
+      ? [moveHolder(namespace, move, end, users.find(isScheduled)?.spec?.nodeName)]
+      : targetNodes(move).map((node) => moveHolder(namespace, move, end, node));
+  const missing = ends
+    .flatMap(holdersAt)
+    .filter(({ metadata }) => view.get('Pod', namespace, metadata!.name!) === undefined);
+  return missing.length === 0 ? undefined : create(facts, missing.slice(0, PLAN_LIMIT));
 }
 
 function measure(facts: MoveFacts, old: readonly BoundPair[]): Step {
-  const { move, progress } = facts;
-  const usedBytes = move.restore === undefined ? progress?.usedBytes : [move.restore.usedBytes];
+  const { view, namespace, move, progress } = facts;
+  const { restore } = move;
+  const usedBytes =
+    restore === undefined
+      ? progress?.usedBytes
+      : [restore.usedBytes, ...(restore.otherBytes ?? [])];
   if (usedBytes === undefined)
     return ensureHolders(facts, ['source']) ?? wait(facts, copyProblem(facts), RUNNING_TIMEOUT_MS);
-  const claims = old.map(({ claim }, index) =>
-    targetClaim(move, claim, move.claims[index]!.className, usedBytes[index] ?? 0),
-  );
-  return create({ ...facts, move: enter(facts, 'copying') }, claims);
+  const missing = old
+    .map(({ claim }, index) =>
+      targetClaim(move, claim, move.claims[index]!.className, usedBytes[index] ?? 0),
+    )
+    .filter(({ metadata }) => !view.get('PersistentVolumeClaim', namespace, metadata!.name!));
+  const next = missing.length > PLAN_LIMIT ? move : enter(facts, 'copying');
+  return create({ ...facts, move: next }, missing.slice(0, PLAN_LIMIT));
 }
+
+/** Keeps pods from starting on the old volumes, and then stops those that run. */
+const stopWrites = (facts: MoveFacts, old: readonly BoundPair[]): readonly ObjectWrite[] => [
+  ...old
+    .filter(({ volume }) => volume.metadata.annotations?.[MOVING] === undefined)
+    .map(({ volume }): ObjectWrite => ({
+      type: 'update',
+      kind: 'PersistentVolume',
+      object: withMoveMark(volume, true),
+    })),
+  ...userDeletions(facts, isScheduled),
+];
 
 /** Whatever could keep the pods from running on the new volumes is checked before they are stopped. */
 function stopObstacle(facts: MoveFacts, next: readonly BoundPair[]): string | undefined {
@@ -124,7 +150,9 @@ function copy(facts: MoveFacts, old: readonly BoundPair[]): Step {
   const problem = copyProblem(facts);
   if (problem !== undefined || next === undefined || !isCopied) {
     // The target was fit when the move began, so it lacks the space for the measured size.
-    const isRefused = !isScheduled(holderOf(facts, 'target')!);
+    const isRefused = holdersOf(facts).some(
+      (pod) => pod.metadata.name !== holderName(move, 'source') && !isScheduled(pod),
+    );
     return wait(facts, problem, isRefused ? STOPPED_TIMEOUT_MS : RUNNING_TIMEOUT_MS);
   }
   const obstacle = stopObstacle(facts, next);
@@ -137,30 +165,28 @@ function copy(facts: MoveFacts, old: readonly BoundPair[]): Step {
         readyPods: users.filter(isPodReady).length,
       },
     }),
-    writes: [
-      ...old.map(({ volume }): ObjectWrite => ({
-        type: 'update',
-        kind: 'PersistentVolume',
-        object: withMoveMark(volume, true),
-      })),
-      ...userDeletions(facts, isScheduled),
-    ],
+    writes: stopWrites(facts, old).slice(0, PLAN_LIMIT),
   };
 }
 
-function stop(facts: MoveFacts): Step {
+function stop(facts: MoveFacts, old: readonly BoundPair[]): Step {
   const { move, users } = facts;
   const running = users.filter(isScheduled);
-  if (running.length === 0) return { move: enter(facts, 'finishing') };
+  const writes = stopWrites(facts, old);
+  if (running.length === 0) return inBatches(move, { move: enter(facts, 'finishing'), writes });
   if (isStopOverdue(facts, running))
     return abandon(facts, `pod ${running[0]!.metadata.name} did not stop`);
-  const writes = userDeletions(facts, isScheduled);
-  return writes.length > 0 ? { move, writes } : wait(facts, copyProblem(facts), STOPPED_TIMEOUT_MS);
+  return writes.length > 0
+    ? inBatches(move, { move, writes })
+    : wait(facts, copyProblem(facts), STOPPED_TIMEOUT_MS);
 }
 
 function finish(facts: MoveFacts): Step {
   if (facts.progress?.state === 'verified' || facts.move.restore !== undefined)
-    return { move: enter(facts, 'switching'), writes: holderDeletions(facts) };
+    return inBatches(facts.move, {
+      move: enter(facts, 'switching'),
+      writes: holderDeletions(facts),
+    });
   const isHeld = holdersOf(facts).filter((pod) => !isEnding(pod)).length === 2;
   return isHeld
     ? wait(facts, copyProblem(facts), STOPPED_TIMEOUT_MS)
@@ -177,6 +203,7 @@ function switchAll(
   to: readonly BoundPair[],
   keptAs: 'new' | 'old',
 ): readonly ObjectWrite[] {
+  const isUser = usesAnyOf(from.map(({ claim }) => claim.metadata.name));
   return [
     ...from.flatMap((pair, index) =>
       switchVolumes(
@@ -186,8 +213,21 @@ function switchAll(
         facts,
       ),
     ),
-    ...userDeletions(facts, () => true),
+    ...userDeletions(facts, isUser),
   ];
+}
+
+/** Switches as many claims as one transaction can. The others keep their mark, on which their pods wait. */
+function switchFirst(
+  facts: MoveFacts,
+  old: readonly BoundPair[],
+  next: readonly BoundPair[],
+): readonly ObjectWrite[] {
+  for (let count = Math.min(old.length, PLAN_LIMIT); ; count = Math.ceil(count / 2)) {
+    const writes = switchAll(facts, old.slice(0, count), next, 'old');
+    // What a single claim leaves out are deletions of waiting pods.
+    if (writes.length <= PLAN_LIMIT || count === 1) return writes.slice(0, PLAN_LIMIT);
+  }
 }
 
 function switchOver(facts: MoveFacts, old: readonly BoundPair[]): Step {
@@ -200,7 +240,24 @@ function switchOver(facts: MoveFacts, old: readonly BoundPair[]): Step {
     );
   const next = pairsOf(facts, 'new');
   if (next === undefined) return abandon(facts, 'the claim of the new volume was deleted');
-  return { move: enter(facts, 'starting'), writes: switchAll(facts, old, next, 'old') };
+  return { move: enter(facts, 'starting'), writes: switchFirst(facts, old, next) };
+}
+
+/** Undefined once no claim has its old volume. Pods may run on the others already, so nothing abandons the move. */
+function switchRest(facts: MoveFacts): Step | undefined {
+  const old = facts.move.claims.flatMap(({ name, volume }) => {
+    const pair = pairOf(facts, name);
+    return pair?.volume.metadata.name === volume ? pair : [];
+  });
+  if (old.length === 0) return undefined;
+  const names = old.map(({ claim }) => claim.metadata.name);
+  const lacking = names.find((name) => pairOf(facts, name, 'new') === undefined);
+  if (lacking !== undefined) {
+    const why = `the new volume of ${lacking} was deleted during the switch, so the pods of ${names.join(', ')} stay stopped: repeat the restore`;
+    return { move: failure(facts, why) };
+  }
+  const next = names.map((name) => pairOf(facts, name, 'new')!);
+  return { move: facts.move, writes: switchFirst(facts, old, next) };
 }
 
 function start(facts: MoveFacts): Step {
@@ -216,13 +273,16 @@ function start(facts: MoveFacts): Step {
   if (waitedMs >= SCHEDULING_TIMEOUT_MS && !hasWriter && waiting && current && old) {
     const why =
       findCondition(waiting.status?.conditions, 'PodScheduled')?.message ?? 'it got no node';
-    return {
-      move: failure(
-        facts,
-        `pod ${waiting.metadata.name} cannot run with the new volume, so it has the old one again: ${why}`,
-      ),
-      writes: switchAll(facts, current, old, 'new'),
-    };
+    const writes = switchAll(facts, current, old, 'new');
+    // Between two transactions, a pod could start on old and new volumes.
+    if (writes.length <= PLAN_LIMIT)
+      return {
+        move: failure(
+          facts,
+          `pod ${waiting.metadata.name} cannot run with the new volume, so it has the old one again: ${why}`,
+        ),
+        writes,
+      };
   }
   if (waitedMs < RESTART_TIMEOUT_MS) return { move: { ...move, hasWriter } };
   if (waiting === undefined) return { move: enter(facts, 'done') };
@@ -240,7 +300,8 @@ function nextStep(facts: MoveFacts): Step {
   const { phase } = move;
   if (phase === 'done' || phase === 'failed')
     return { move: nowMs - move.sinceMs < RESULT_TTL_MS ? move : undefined };
-  if (phase === 'starting') return start(facts);
+  if (phase === 'starting') return switchRest(facts) ?? start(facts);
+  if (move.abandonedFor !== undefined) return abandon(facts, move.abandonedFor);
   if (move.isCancelled === true) return abandon(facts, 'the move was cancelled');
   const old = pairsOf(facts);
   if (
@@ -254,14 +315,14 @@ function nextStep(facts: MoveFacts): Step {
   // A pod with a `nodeName` needs no scheduler. Its node does not start it.
   const intruders =
     phase === 'finishing' || phase === 'switching' ? userDeletions(facts, isScheduled) : [];
-  if (intruders.length > 0) return { move, writes: intruders };
+  if (intruders.length > 0) return inBatches(move, { move, writes: intruders });
   switch (phase) {
     case 'measuring':
       return measure(facts, old);
     case 'copying':
       return copy(facts, old);
     case 'stopping':
-      return stop(facts);
+      return stop(facts, old);
     case 'finishing':
       return finish(facts);
     case 'switching':

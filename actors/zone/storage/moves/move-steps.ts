@@ -13,11 +13,12 @@ import {
   auxiliaryClaimName,
   holderName,
   MOVING,
-  type MoveEnd,
+  targetNodes,
   type MoveProgress,
   type VolumeMove,
 } from '../../../objects/storage/volume-moves.ts';
 import type { Moment } from '../../duties/controller.ts';
+import { PLAN_LIMIT } from '../../duties/plan-size.ts';
 import { withMoveMark, type BoundPair } from './move-objects.ts';
 
 type Pod = Stored<'Pod'>;
@@ -46,28 +47,40 @@ export interface Step {
 
 export const isScheduled = ({ spec }: Pod): boolean => (spec?.nodeName ?? '') !== '';
 
-export const holderOf = ({ view, namespace, move }: MoveFacts, end: MoveEnd): Pod | undefined =>
-  view.get('Pod', namespace, holderName(move, end));
+export const holdersOf = ({ view, namespace, move }: MoveFacts): readonly Pod[] =>
+  [
+    holderName(move, 'source'),
+    ...targetNodes(move).map((node) => holderName(move, 'target', node)),
+  ].flatMap((name) => view.get('Pod', namespace, name) ?? []);
 
-export const holdersOf = (facts: MoveFacts): readonly Pod[] =>
-  (['source', 'target'] as const).flatMap((end) => holderOf(facts, end) ?? []);
+/** A claim of the move or its auxiliary one, if that is bound. */
+export function pairOf(
+  { view, namespace, move }: MoveFacts,
+  name: string,
+  role?: 'new' | 'old',
+): BoundPair | undefined {
+  const claim = view.get(
+    'PersistentVolumeClaim',
+    namespace,
+    role ? auxiliaryClaimName(move, name, role) : name,
+  );
+  const volume = view.get('PersistentVolume', '', claim?.spec?.volumeName ?? '');
+  return claim?.status?.phase === 'Bound' && !isEnding(claim) && volume
+    ? { claim, volume }
+    : undefined;
+}
 
 /** For each claim of the move, that claim or its auxiliary one. Undefined unless all are bound. */
-export function pairsOf(
-  { view, namespace, move }: MoveFacts,
-  role?: 'new' | 'old',
-): readonly BoundPair[] | undefined {
-  const pairs = move.claims.flatMap(({ name }) => {
-    const claim = view.get(
-      'PersistentVolumeClaim',
-      namespace,
-      role ? auxiliaryClaimName(move, name, role) : name,
-    );
-    const volume = view.get('PersistentVolume', '', claim?.spec?.volumeName ?? '');
-    return claim?.status?.phase === 'Bound' && !isEnding(claim) && volume ? { claim, volume } : [];
-  });
-  return pairs.length === move.claims.length ? pairs : undefined;
+export function pairsOf(facts: MoveFacts, role?: 'new' | 'old'): readonly BoundPair[] | undefined {
+  const pairs = facts.move.claims.flatMap(({ name }) => pairOf(facts, name, role) ?? []);
+  return pairs.length === facts.move.claims.length ? pairs : undefined;
 }
+
+/** The move is `meanwhile` until the last writes of the step fit one transaction. The step must omit what is done. */
+export const inBatches = (meanwhile: VolumeMove, step: Step): Step =>
+  step.writes === undefined || step.writes.length <= PLAN_LIMIT
+    ? step
+    : { move: meanwhile, writes: step.writes.slice(0, PLAN_LIMIT) };
 
 export const enter = (
   { move, nowMs }: MoveFacts,
@@ -121,25 +134,30 @@ export function abandon(facts: MoveFacts, why: string): Step {
   const stopping = users.filter((pod) => isScheduled(pod) && isEnding(pod));
   if (move.phase === 'stopping' && stopping.length > 0 && !isStopOverdue(facts, stopping))
     return { move };
-  const copies = move.claims.flatMap(
-    ({ name }) =>
-      view.get('PersistentVolumeClaim', namespace, auxiliaryClaimName(move, name, 'new')) ?? [],
-  );
+  const copies = move.claims
+    .flatMap(
+      ({ name }) =>
+        view.get('PersistentVolumeClaim', namespace, auxiliaryClaimName(move, name, 'new')) ?? [],
+    )
+    .filter((claim) => !isEnding(claim));
   const marked = move.claims
     .flatMap(({ volume }) => view.get('PersistentVolume', '', volume) ?? [])
     .filter(({ metadata }) => metadata.annotations?.[MOVING] !== undefined);
-  return {
-    move: failure(facts, `${why}; the data is where it was`),
-    writes: [
-      ...holderDeletions(facts),
-      ...copies.map((claim) => deletionOf('PersistentVolumeClaim', claim, nowMs)),
-      ...marked.map((volume): ObjectWrite => ({
-        type: 'update',
-        kind: 'PersistentVolume',
-        object: withMoveMark(volume, false),
-      })),
-    ],
-  };
+  return inBatches(
+    { ...move, abandonedFor: why },
+    {
+      move: failure(facts, `${why}; the data is where it was`),
+      writes: [
+        ...holderDeletions(facts),
+        ...copies.map((claim) => deletionOf('PersistentVolumeClaim', claim, nowMs)),
+        ...marked.map((volume): ObjectWrite => ({
+          type: 'update',
+          kind: 'PersistentVolume',
+          object: withMoveMark(volume, false),
+        })),
+      ],
+    },
+  );
 }
 
 /** Waits for the problem to end, or just waits if there is none. */
