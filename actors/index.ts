@@ -76,9 +76,17 @@ export type { BucketAccess } from './zone/backup/backup-destination.ts';
 export { TORN_REMEDY } from './zone/backup/backup-gaps.ts';
 export { isCopy, parentsIn } from './zone/backup/backup-retention.ts';
 export {
-  clusterOf,
+  clusterOfSeries,
+  seriesNameOf,
+  type RestoredSeries,
+  type SeriesOwner,
+} from './zone/backup/backup-series.ts';
+export {
   FREEZE_SECONDS,
+  maxPauseOf,
   PAUSE_LIMIT_SECONDS,
+  PAUSE_SECONDS,
+  seriesOf,
   timeOf,
 } from './zone/backup/backup-schedule.ts';
 export { openBackupDestination } from './zone/backup/destinations/open-destination.ts';
@@ -94,7 +102,6 @@ export {
   type ChangesSummary,
 } from './objects/storage/change-stream.ts';
 export { hookAnnotation } from './kinds/pod/backup-hooks.ts';
-export { withTornCheck } from './objects/storage/torn-copy.ts';
 export { lockFor, newPassphrase } from './zone/backup/backup-cipher.ts';
 export {
   isRestorePending,

@@ -5,6 +5,7 @@ import type { Mesh, PeerId, NodeFacts } from '../../mesh/index.ts';
 import type { Clock, Result } from '../../runtime/index.ts';
 import type { ExtraResource, ExtraResources } from '../api/extra-resources.ts';
 import type { Behalf } from '../objects/store/write-origin.ts';
+import { seriesRecord } from '../zone/backup/backup-series.ts';
 import { clusterKey, clusterRecord, storedPeers } from '../zone/pki/records.ts';
 import type { NodeParts } from './peer-parts.ts';
 import { authorityRotations, type RotationResourceDependencies } from './pki/rotation-resource.ts';
@@ -185,6 +186,8 @@ function peerStatusObject(
       name: ports.name,
       zone: ports.zone,
       cluster: cluster && clusterRecord.decode(cluster).name,
+      /** Present if the cluster was restored. */
+      backupSeries: seriesRecord.read(store.view),
       version: ports.version,
       ...status,
       ...(leader === undefined ? {} : { leader: nameOf(leader) }),

@@ -3,10 +3,12 @@
 import { readFileSync, statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import {
-  clusterOf,
+  clusterOfSeries,
   isCopy,
   openBackupDestination,
   readBackupLabel,
+  seriesNameOf,
+  seriesOf,
   timeOf,
   volumeFolder,
   type BackupFile,
@@ -45,6 +47,8 @@ export interface BackupFolder {
 export interface ListedBackup {
   readonly name: string;
   readonly cluster: string;
+  /** The cluster's name, unless a restored cluster has written it. */
+  readonly series: string;
   readonly timeMs: number;
   /** The names in its folder of volumes. */
   readonly files: ReadonlySet<string>;
@@ -167,7 +171,7 @@ async function readCopyTimes(
   return times;
 }
 
-/** The names of scheduled backups give their cluster and time. Throws for another file that is no backup. */
+/** The names of scheduled backups give their series and time. Throws for another file that is no backup. */
 export async function describeBackup(folder: BackupFolder, name: string): Promise<ListedBackup> {
   const label =
     isScheduledName(name) && name !== folder.named
@@ -176,7 +180,8 @@ export async function describeBackup(folder: BackupFolder, name: string): Promis
   const files = await folder.list(volumeFolder(name));
   return {
     name,
-    cluster: label?.cluster ?? clusterOf(name),
+    cluster: label?.cluster ?? clusterOfSeries(seriesOf(name)),
+    series: label === undefined ? seriesOf(name) : seriesNameOf(label),
     timeMs: isScheduledName(name) ? timeOf(name) : Date.parse(label!.createdAt),
     files: new Set(files),
     ...(!isScheduledName(name) && { copyTimesMs: await readCopyTimes(folder, name, files) }),

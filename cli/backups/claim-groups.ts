@@ -1,12 +1,16 @@
 // Finds the claims that must be on one machine, because pods mount them together. Pure.
 
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import type { ApiObject } from '../client/watch.ts';
 
 interface PodOwnerSpec extends Pick<PodSpec, 'volumes'> {
   readonly template?: { readonly spec?: PodOwnerSpec };
   readonly volumeClaimTemplates?: readonly { readonly metadata?: { readonly name?: string } }[];
   readonly jobTemplate?: { readonly spec?: PodOwnerSpec };
+}
+
+export interface PodOwner {
+  readonly metadata?: { readonly name?: string | undefined } | undefined;
+  readonly spec?: object | undefined;
 }
 
 export function claimsIn(spec: PodOwnerSpec | undefined): readonly string[] {
@@ -19,7 +23,7 @@ export function claimsIn(spec: PodOwnerSpec | undefined): readonly string[] {
 
 /** The claims of each pod of the object. Those of a StatefulSet's templates are looked for among `existing`. */
 function claimLists(
-  { metadata, spec }: ApiObject,
+  { metadata, spec }: PodOwner,
   existing: readonly string[],
 ): readonly (readonly string[])[] {
   const shared = claimsIn(spec);
@@ -35,7 +39,7 @@ function claimLists(
 /** The claims that the workloads among `objects` connect with `claim`, directly or through other claims. */
 export function claimsBeside(
   claim: string,
-  objects: readonly ApiObject[],
+  objects: readonly PodOwner[],
   existing: readonly string[] = [],
 ): readonly string[] {
   const lists = objects.flatMap((object) => claimLists(object, existing));

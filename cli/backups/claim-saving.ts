@@ -22,7 +22,6 @@ import {
   TORN_REMEDY,
   volumeFolder,
   withSummary,
-  withTornCheck,
   type ChangesSummary,
   type VolumeReport,
 } from '../../actors/index.ts';
@@ -224,10 +223,8 @@ async function fetchTo(
   );
   try {
     const type = files.headers['content-type'] ?? '';
-    if (request.freeze && !type.includes('frozen'))
-      throw refused('the peer of its node cannot freeze pods: upgrade it, or leave out --freeze');
     if ('claim' in request && type.includes('json')) return undefined;
-    // A zone below format level 5 sends a tar archive.
+    // A peer outside Linux sends a tar archive.
     const { header, bytes } = await peekHeader(files);
     let prefix: string | undefined;
     let how = request.freeze
@@ -237,10 +234,7 @@ async function fetchTo(
       prefix = markerPrefixOf(summary);
       how = summaryText(summary);
     };
-    const checked =
-      header === undefined
-        ? withTornCheck(bytes, () => void (prefix = TORN_PREFIX))
-        : withSummary(bytes, onSummary);
+    const checked = header === undefined ? bytes : withSummary(bytes, onSummary);
     const file = join(volumeFolder(backup), claimFileName(namespace, name));
     await replaceFile(file, async (draft) => {
       const manifest = {

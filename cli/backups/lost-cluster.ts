@@ -65,8 +65,7 @@ const homeText = (zone: string, namespaces: readonly string[]): string =>
     ? ''
     : `This zone was the home zone of these namespaces: ${namespaces.join(', ')}. Other zones keep their newer state until you choose:\n` +
       `  to keep it: skein evacuate ${zone}, and after the namespaces have moved, skein zones open ${zone}\n` +
-      '  to roll it back: skein zones accept NAMESPACE, in each other zone\n' +
-      'Zones that still run release 0.2.0 roll back at once: upgrade them first.\n';
+      '  to roll it back: skein zones accept NAMESPACE, in each other zone\n';
 
 const zonesText = (zone: string, { home, otherZones }: Backup['federation']): string =>
   otherZones.length === 0

@@ -9,6 +9,9 @@ import {
   readBackupLabel,
   volumeFolder,
   type BackupFile,
+  type PeerStatus,
+  type RestoredSeries,
+  type SeriesOwner,
 } from '../../actors/index.ts';
 import { refused, wrongUsage } from '../shell/failure.ts';
 import type { NamedClaim } from '../storage/claim-pods.ts';
@@ -21,12 +24,18 @@ import {
   type ListedBackup,
 } from './backup-folder.ts';
 import { LAST_GOOD_PREFIX } from './claim-copies.ts';
+import {
+  chooseLines,
+  lastOfEachSeries,
+  type ChosenLines,
+  type KnownSeries,
+} from './series-choice.ts';
 
 export interface BackupCriteria {
   /** The latest time. */
   readonly untilMs?: number | undefined;
   /** Of a folder with backups of several clusters: the running one, or the zone to restore. */
-  readonly cluster?: string | undefined;
+  readonly running?: SeriesOwner | undefined;
   readonly zone?: string | undefined;
   /** Any zone will do, if all backups are of one federation. That is the default for a running cluster. */
   readonly isAnyZone?: boolean;
@@ -39,6 +48,54 @@ export interface FoundBackup {
   readonly backups: readonly ListedBackup[];
   readonly file: Exclude<BackupFile, string>;
   readonly untilMs: number | undefined;
+  /** The last backups of other zones' series that are not used, although they might be meant. */
+  readonly unused?: readonly ListedBackup[];
+}
+
+export const runningCluster = ({
+  status,
+}: {
+  readonly status: Pick<PeerStatus['status'], 'cluster' | 'backupSeries'>;
+}): SeriesOwner => ({
+  cluster: status.cluster ?? '',
+  series: status.backupSeries,
+});
+
+/** A series whose last label is damaged counts as a rehearsal, and so keeps no other from being restored. */
+async function readSeries(
+  folder: BackupFolder,
+  backups: readonly ListedBackup[],
+): Promise<KnownSeries> {
+  const known = new Map<string, RestoredSeries>();
+  for (const { name, cluster, series } of lastOfEachSeries(backups)) {
+    if (series === cluster) continue;
+    const label = await readBackupLabel(folder.file(name)).catch(() => undefined);
+    if (label?.series !== undefined) known.set(series, label.series);
+  }
+  return known;
+}
+
+function unusedRivals(
+  { backups, rivals }: ChosenLines,
+  chosen: ListedBackup,
+): readonly ListedBackup[] {
+  return [...relatedClusters(backups, chosen.cluster)]
+    .flatMap((cluster) => rivals.get(cluster) ?? [])
+    .filter((last) => !backups.includes(last));
+}
+
+function seriesRefusal(
+  folder: BackupFolder,
+  problem: string,
+  lasts: readonly ListedBackup[],
+): Error {
+  const lines = lasts.map(({ name, cluster, series }) => {
+    const writer = series === cluster ? 'the original cluster' : 'a restored cluster';
+    return `\n  ${folder.file(name).path} (${writer})`;
+  });
+  return refused(
+    `${folder.location} has ${problem}. Name one of these instead of the folder:${lines.join('')}`,
+  );
 }
 
 export interface Backup extends FoundBackup {
@@ -66,10 +123,10 @@ async function withRelatives(
 async function chooseLatest(
   folder: BackupFolder,
   backups: readonly ListedBackup[],
-  { cluster, zone, isAnyZone = cluster !== undefined }: BackupCriteria,
+  { running, zone, isAnyZone = running !== undefined }: BackupCriteria,
 ): Promise<ListedBackup> {
   const latest = [...new Map(backups.map((one) => [one.cluster, one])).values()];
-  const own = latest.find((one) => one.cluster === cluster);
+  const own = latest.find((one) => one.cluster === running?.cluster);
   if (own !== undefined) return own;
   const zones = await Promise.all(
     latest.map(async ({ name }) => (await readBackupLabel(folder.file(name))).zone),
@@ -103,24 +160,57 @@ export async function findBackup(
         `--at chooses among the backups of a folder: name ${location} instead of ${named}.`,
       );
     const chosen = await describeBackup(folder, named);
-    return {
-      folder,
-      chosen,
-      backups: await withRelatives(folder, chosen),
-      file: folder.file(named),
-      untilMs,
-    };
+    const file = folder.file(named);
+    const relatives = await withRelatives(folder, chosen);
+    const known = await readSeries(folder, relatives);
+    const lines = chooseLines(relatives, known, await readBackupLabel(file));
+    const unused = unusedRivals(lines, chosen);
+    return { folder, chosen, backups: lines.backups, file, untilMs, unused };
   }
-  const backups = await listBackups(folder);
-  const [oldest] = backups;
+  const listed = await listBackups(folder);
+  const early = listed.filter(({ timeMs }) => timeMs <= (untilMs ?? Infinity));
+  const [oldest] = listed;
   if (oldest === undefined) throw refused(`${location} has no file whose name ends with .backup.`);
   if (untilMs !== undefined && oldest.timeMs > untilMs)
     throw refused(
       `${location} has no backup from ${timeText(untilMs)} or earlier: its oldest is from ${timeText(oldest.timeMs)}.`,
     );
-  const early = backups.filter(({ timeMs }) => timeMs <= (untilMs ?? Infinity));
-  const chosen = await chooseLatest(folder, early, criteria);
-  return { folder, chosen, backups, file: folder.file(chosen.name), untilMs };
+  const lines = chooseLines(early, await readSeries(folder, early), criteria.running);
+  const { backups, rivals } = lines;
+  const hasLine = (cluster: string | undefined): boolean =>
+    backups.some((one) => one.cluster === cluster);
+  const ofOtherSeries = early.filter(({ cluster }) => cluster === criteria.running?.cluster);
+  if (ofOtherSeries.length > 0 && !hasLine(criteria.running?.cluster))
+    throw seriesRefusal(
+      folder,
+      'no backup of this cluster, but of a copy of it',
+      lastOfEachSeries(ofOtherSeries),
+    );
+  const isOwn = hasLine(criteria.running?.cluster);
+  // A cluster of which only rehearsals have backups is a candidate too.
+  const lineless = [...rivals].flatMap(([cluster, lasts]) =>
+    isOwn || hasLine(cluster) ? [] : lasts,
+  );
+  const candidates = [...backups, ...lineless].sort((a, b) => a.timeMs - b.timeMs);
+  const chosen = await chooseLatest(folder, candidates, criteria);
+  const doubtful = isOwn ? undefined : rivals.get(chosen.cluster);
+  if (doubtful !== undefined)
+    throw seriesRefusal(
+      folder,
+      `several series of backups of cluster ${chosen.cluster}, of which one may be a rehearsal`,
+      doubtful,
+    );
+  const unused = unusedRivals(lines, chosen);
+  // Later backups of the same series may have the good copy that a warning names.
+  const later = listed.filter((one) => !early.includes(one) && one.series === chosen.series);
+  return {
+    folder,
+    chosen,
+    backups: [...backups, ...later],
+    file: folder.file(chosen.name),
+    untilMs,
+    unused,
+  };
 }
 
 export const timeText = (ms: number): string => new Date(ms).toISOString().replace(/\.\d+Z$/, 'Z');

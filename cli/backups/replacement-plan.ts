@@ -2,14 +2,13 @@
 
 import { isRestorePending, isTemporary } from '../../actors/index.ts';
 import type { OperationContext } from '../client/session.ts';
-import type { ApiObject } from '../client/watch.ts';
 import { refused } from '../shell/failure.ts';
 import { isPodActive, type NamedClaim } from '../storage/claim-pods.ts';
 import { contextIn, otherZoneText } from '../storage/claim-zone.ts';
 import type { StorageContext } from '../storage/storage-context.ts';
 import { otherZoneOf } from '../storage/volume-reports.ts';
 import { chainOf } from './claim-filling.ts';
-import { claimsBeside } from './claim-groups.ts';
+import { claimsBeside, type PodOwner } from './claim-groups.ts';
 import type { Replacement } from './claim-replacement.ts';
 import { copyOf, type Backup } from './opened-backup.ts';
 
@@ -61,7 +60,7 @@ export async function surveyClaims(
 async function listPodOwners(
   { client: { api } }: OperationContext,
   namespace: string,
-): Promise<readonly ApiObject[]> {
+): Promise<readonly PodOwner[]> {
   const [pods, ...workloads] = await Promise.all([
     api.pods(namespace).list(OWN_ZONE),
     api.deployments(namespace).list(OWN_ZONE),
@@ -70,7 +69,7 @@ async function listPodOwners(
     api.cronJobs(namespace).list(OWN_ZONE),
   ]);
   const users = pods.filter((pod) => isPodActive(pod) && !isTemporary(pod));
-  return [...users, ...workloads.flat()] as readonly ApiObject[];
+  return [...users, ...workloads.flat()];
 }
 
 /** A database does not start from the files of two different moments, or loses rows. */

@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { volumeFolder, type HostOptions } from '../../actors/index.ts';
 import type { Invocation } from '../shell/command.ts';
-import { confirm } from '../shell/confirmation.ts';
+import { agrees, confirm } from '../shell/confirmation.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
 import { isBucket, openFolder } from './backup-folder.ts';
@@ -31,13 +31,20 @@ export const restoreFlags: FlagDefinitions = {
   },
   ...atFlag,
   'all-zones': { help: 'with --restore: all zones are lost, and come back as one' },
+  'replaces-original': {
+    help: 'with --restore: this is no rehearsal, so the backup schedule goes on',
+  },
   ...passphraseFlag,
-  yes: { help: 'with --restore: confirm that the old machines are permanently gone' },
+  yes: { help: 'with --restore: confirm that the old machines are gone, or out of reach' },
 };
 
 const QUESTION =
   'If one of them is still running, single-writer pods will run twice.\n' +
-  'Are all of them permanently gone? Type yes: ';
+  'Are all of them permanently gone, or is this a rehearsal that cannot reach them? Type yes: ';
+const REPLACES_QUESTION =
+  'Does this cluster replace the original? If not, as in a rehearsal, its backup schedule is paused. Type yes or no: ';
+const PAUSED_TEXT =
+  'This cluster does not count as the replacement of the original, so its backup schedule, if it has one, is paused. If the original is gone, run: skein backup schedule --resume --replaces-original\n';
 
 type Prompting = Pick<Invocation, 'args' | 'terminal'>;
 
@@ -62,18 +69,22 @@ export async function openLostCluster(
     : backup;
 }
 
-/** Describes the backup, and has the user confirm that its machines are gone. */
+/** Describes the backup, and has the user confirm that its machines are gone. Resolves with whether it replaces them. */
 export async function confirmLoss(
   { args, terminal }: Prompting,
   backup: LostCluster,
-): Promise<void> {
+): Promise<boolean> {
   terminal.err(await restorationText(backup));
-  if (args.isSet('yes') === true) return;
-  if (!terminal.isInteractive)
+  const asks = args.isSet('yes') !== true;
+  if (asks && !terminal.isInteractive)
     throw wrongUsage(
-      'Cannot ask for confirmation without a terminal: add --yes if the old machines are gone.',
+      'Cannot ask for confirmation without a terminal: add --yes if the old machines are gone, and --replaces-original unless this is a rehearsal.',
     );
-  await confirm(terminal, QUESTION);
+  if (asks) await confirm(terminal, QUESTION);
+  if (args.isSet('replaces-original') === true) return true;
+  if (asks && (await agrees(terminal, REPLACES_QUESTION))) return true;
+  terminal.err(PAUSED_TEXT);
+  return false;
 }
 
 /** `backup` is present if this command is to fill the claims. */
@@ -105,7 +116,7 @@ export async function withRestoration(
   options: HostOptions,
 ): Promise<RestoringOptions> {
   const given = invocation.args.text('restore');
-  refuseWithoutRestore(invocation.args, ['at', 'all-zones']);
+  refuseWithoutRestore(invocation.args, ['at', 'all-zones', 'replaces-original']);
   if (given === undefined) return options;
   if (options.join !== undefined) {
     throw wrongUsage(
@@ -116,10 +127,11 @@ export async function withRestoration(
     return { ...options, restore: { file: resolve(invocation.terminal.directory, given) } };
 
   const backup = await openLostCluster(invocation, given);
-  await confirmLoss(invocation, backup);
+  const replacesOriginal = await confirmLoss(invocation, backup);
   const restore = {
     file: await localFileOf(backup, options.dataDirectory),
     passphrase: backup.passphrase,
+    replacesOriginal,
   };
   const hasData =
     backup.copies.size + backup.chosen.files.size > 0 && !backup.chosen.files.has(STAND_IN_MARKER);

@@ -34,7 +34,14 @@ export async function unlockUsable(found: FoundBackup, passphrase: string): Prom
   }
 }
 
-export const passedOverText = ({ passedOver }: UsableBackup): string =>
-  passedOver === undefined
-    ? ''
-    : `${passedOver} is later, but it is unfinished and lacks an image. To restore its objects, name it.\n`;
+export function passedOverText({ passedOver, unused = [] }: UsableBackup): string {
+  const lines = unused.map(
+    ({ name }) =>
+      `${name} is not used: another series of its zone counts as the original. To restore from it, name it.\n`,
+  );
+  if (passedOver !== undefined)
+    lines.push(
+      `${passedOver} is later, but it is unfinished and lacks an image. To restore its objects, name it.\n`,
+    );
+  return lines.join('');
+}

@@ -1,11 +1,9 @@
 // The flags with which a backup, single or scheduled, includes the data of volumes, and those that choose a backup.
 
-import { FREEZE_SECONDS, PAUSE_LIMIT_SECONDS } from '../../actors/index.ts';
+import { FREEZE_SECONDS, PAUSE_LIMIT_SECONDS, PAUSE_SECONDS } from '../../actors/index.ts';
 import { secondsFlag } from '../shell/argument-checks.ts';
 import { wrongUsage } from '../shell/failure.ts';
 import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
-
-const PAUSE_SECONDS = 5;
 
 export const volumeFlags: FlagDefinitions = {
   volumes: { help: 'with the files of all claims and the loaded images, in FILE.volumes' },

@@ -85,24 +85,30 @@ async function signInThroughMember(
 async function survey(
   terminal: Terminal,
   options: AdditionOptions,
-): Promise<{ readonly session: Session | undefined; readonly machines: readonly Inspected[] }> {
-  const { destinations, connections, restoration } = options;
+): Promise<{
+  readonly session: Session | undefined;
+  readonly machines: readonly Inspected[];
+  readonly restoration: Restoration | undefined;
+}> {
+  const { destinations, connections } = options;
   const known = await currentCluster(terminal, options);
   const working = known instanceof CommandFailure ? undefined : known;
   // The login of a lost cluster is replaced once that runs again.
-  const failure = known instanceof CommandFailure && restoration === undefined ? known : undefined;
+  const failure =
+    known instanceof CommandFailure && options.restoration === undefined ? known : undefined;
   if (working !== undefined) await assertAdministrator(working.client, 'add machines');
   const inspected = await inspectAll(destinations, connections, terminal).catch(
     (error: unknown) => {
       throw failure ?? error;
     },
   );
-  if (restoration !== undefined) await checkRestoration(restoration, inspected, working);
+  const restoration =
+    options.restoration && (await checkRestoration(options.restoration, inspected, working));
   const session =
     failure === undefined
       ? working
       : await signInThroughMember(terminal, options, inspected, failure);
-  if (session === undefined) return { session, machines: inspected };
+  if (session === undefined) return { session, machines: inspected, restoration };
   const isChanged = failure !== undefined && options.reconfigures;
   const machines = isChanged
     ? await Promise.all(inspected.map(({ remote }) => inspect(remote)))
@@ -110,15 +116,16 @@ async function survey(
   const context = { client: session.client, terminal };
   return {
     session,
+    restoration,
     machines: await Promise.all(machines.map((machine) => awaitFounder(context, machine))),
   };
 }
 
 /** Throws for names, versions and ports that would make a later step fail. */
 async function planAddition(terminal: Terminal, options: AdditionOptions): Promise<Plan> {
-  const { zone, archives, passed, reconfigures, restoration } = options;
+  const { zone, archives, passed, reconfigures } = options;
   const findRelease = releaseFinder(await readArchives(archives, terminal), terminal);
-  const { session, machines } = await survey(terminal, options);
+  const { session, machines, restoration } = await survey(terminal, options);
   const target = await findTarget(session, zone, machines);
   const peers = (await target.sponsor?.members()) ?? [];
   const ids = new Map(peers.map(({ metadata, spec }) => [metadata.name, spec.peerId]));

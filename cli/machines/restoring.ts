@@ -21,16 +21,19 @@ const START_TIMEOUT_MS = 600_000;
 
 export interface Restoration {
   readonly backup: LostCluster;
-  /** Throws unless the user confirms that the old machines are gone. */
-  readonly confirm: () => Promise<void>;
+  /** Throws unless the user confirms that the old machines are gone. Resolves with whether the cluster replaces them. */
+  readonly confirm: () => Promise<boolean>;
+  /** That answer, once the user was asked. */
+  readonly replacesOriginal?: boolean;
 }
 
 /** Refuses if the machines would join any cluster but one that an earlier run has restored on them. */
 export async function checkRestoration(
-  { backup, confirm }: Restoration,
+  restoration: Restoration,
   machines: readonly Inspected[],
   current: Session | undefined,
-): Promise<void> {
+): Promise<Restoration> {
+  const { backup, confirm } = restoration;
   const { cluster } = backup.chosen;
   const stranger = machines.find(({ peer }) => peer !== undefined && peer.cluster !== cluster);
   if (stranger !== undefined)
@@ -43,13 +46,13 @@ export async function checkRestoration(
     throw refused(
       `This computer is signed in to the cluster ${running}, which is running. \`skein restore\` restores into it. For a second cluster, name a new file for its login with --kubeconfig FILE.`,
     );
-  if (!isBegun) await confirm();
+  return isBegun ? restoration : { ...restoration, replacesOriginal: await confirm() };
 }
 
 /** `install` runs `skein install` on the machine, with these flags and this input. */
 export async function restoreOn(
   { remote }: Inspected,
-  { backup }: Restoration,
+  { backup, replacesOriginal }: Restoration,
   install: (flags: readonly string[], input: string) => Promise<void>,
 ): Promise<void> {
   const file = `${STAGING}/${STATE_FILE}`;
@@ -58,7 +61,9 @@ export async function restoreOn(
     input: await readStateFile(backup),
   });
   await remote.run(`cd ${folder}; xargs -0 touch --`, { input: standInsOf(backup).join('\0') });
-  await install([`--restore=${file}`, '--yes', '--passphrase-file=-'], backup.passphrase);
+  const flags = [`--restore=${file}`, '--yes', '--passphrase-file=-'];
+  if (replacesOriginal === true) flags.push('--replaces-original');
+  await install(flags, backup.passphrase);
   await remote.run(`rm -rf ${STAGING}`);
 }
 

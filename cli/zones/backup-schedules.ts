@@ -14,16 +14,10 @@ import { asFailure, refused } from '../shell/failure.ts';
 type Spec = BackupScheduleObject['spec'];
 export type ScheduleContext = OperationContext & Pick<Session, 'inZone'>;
 
-/** The format levels from which a schedule may include volumes, and save them as changed blocks. */
-const VOLUMES_LEVEL = 3;
-const BLOCKS_LEVEL = 5;
 /** The Secret that `--keys-from-env` writes, and that other zones get. */
 const OWN_SECRET = { namespace: 'kube-system', name: 'skein-backup-bucket' } as const;
 export const OWN_SECRET_NAME = `${OWN_SECRET.namespace}/${OWN_SECRET.name}`;
 const OWN_ZONE = { isOfOwnZone: true } as const;
-
-const levelOf = async ({ api }: Client): Promise<number> =>
-  (await api.upgrades.get('self')).status.level;
 
 const scheduleOf = async ({ api }: Client): Promise<BackupScheduleObject | undefined> =>
   (await api.backupSchedules.list())[0];
@@ -80,8 +74,6 @@ async function findRecipients(
   for (const zone of zones) {
     try {
       const client = await inZone(zone);
-      if ((await levelOf(client)) < BLOCKS_LEVEL)
-        throw refused(`it is below format level ${BLOCKS_LEVEL}.`);
       const present = await scheduleOf(client);
       const { origin = zone, to } = present?.spec ?? {};
       if (present === undefined || (origin !== zone && origins.includes(origin)))
@@ -123,26 +115,11 @@ async function giveTo(
 export async function scheduleBackups(
   context: ScheduleContext,
   wanted: Spec,
-  needsMaxPause: boolean,
 ): Promise<BackupScheduleObject | undefined> {
-  const { client, terminal } = context;
+  const { client } = context;
   const replaced = await scheduleOf(client).catch(() => undefined);
-  const { maxPauseSeconds: _pause, ...plain } = wanted;
-  // Peers of earlier releases would drop the fields that they do not know, and still accept the schedule.
-  const level = wanted.volumes === true ? await levelOf(client) : undefined;
-  const [flag, needed] = needsMaxPause
-    ? ['--max-pause', BLOCKS_LEVEL]
-    : ['--volumes', VOLUMES_LEVEL];
-  if (level !== undefined && level < needed)
-    throw refused(
-      `${flag} needs format level ${needed}, and the cluster has level ${level}: upgrade all peers, then run skein upgrade finish. The schedule was not changed.`,
-    );
-  if (level === undefined || level < BLOCKS_LEVEL) {
-    await client.api.backupSchedules.create({ spec: plain });
-    if (level !== undefined)
-      terminal.err(
-        `Below format level ${BLOCKS_LEVEL}, each backup stores all files, has no images, and freezes pods only with --freeze. Set the schedule again after skein upgrade finish.\n`,
-      );
+  if (wanted.volumes !== true) {
+    await client.api.backupSchedules.create({ spec: wanted });
     return replaced;
   }
   const { own, partners } = await federationOf(client);
@@ -189,8 +166,8 @@ async function changeCopies(
 export async function extendSchedule(context: ScheduleContext): Promise<void> {
   const { client, terminal } = context;
   // A user who may not read the schedule may not change it either. `skein doctor` reports a claim that it misses.
-  const { spec: present } = (await scheduleOf(client).catch(() => undefined)) ?? {};
-  if (present?.maxPauseSeconds === undefined) return;
+  const { spec: present, status } = (await scheduleOf(client).catch(() => undefined)) ?? {};
+  if (present?.volumes !== true || status?.isPaused === true) return;
   try {
     const { own, partners } = await federationOf(client);
     const { origin = own, zones = [own] } = present;
@@ -215,6 +192,16 @@ export async function extendSchedule(context: ScheduleContext): Promise<void> {
       `Warning: the backup schedule has not reached the other zones: ${asFailure(error).message}\nRepeat this command.\n`,
     );
   }
+}
+
+/** Resolves with whether anything has changed. */
+export async function resumeSchedule(client: Client, replacesOriginal: boolean): Promise<boolean> {
+  const schedule = await scheduleOf(client);
+  if (schedule === undefined)
+    throw refused('No backups are scheduled: name a directory or bucket instead of --resume.');
+  if (schedule.status.isPaused !== true && !replacesOriginal) return false;
+  await client.api.backupSchedules.create({ spec: { ...schedule.spec, replacesOriginal } });
+  return true;
 }
 
 /** Also removes it from the zones that have the same schedule. Resolves with those in which that has failed. */

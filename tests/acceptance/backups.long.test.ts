@@ -210,7 +210,7 @@ describe('the backups of the Compose shop in a bucket', function () {
   it('lead from bare machines to the running site', async () => {
     const rows = await backUp();
     await Promise.all(MACHINES.map((name) => site().machine(name).reinstall()));
-    const restore = `skein machines add ${addresses} --restore ${BUCKET} --yes`;
+    const restore = `skein machines add ${addresses} --restore ${BUCKET} --yes --replaces-original`;
     show(await run(restore));
     await assertIntact('shop', rows);
     await run(`curl -fsS http://${addressOf(1)}:8000/; ${restore}`);
@@ -222,7 +222,7 @@ describe('the backups of the Compose shop in a bucket', function () {
     await site()
       .machine('m1')
       .run(
-        `${ENVIRONMENT}; tar -xzf skein-*.tar.gz --strip-components=1; ./skein install --restore ${BUCKET} --yes`,
+        `${ENVIRONMENT}; tar -xzf skein-*.tar.gz --strip-components=1; ./skein install --restore ${BUCKET} --yes --replaces-original`,
       );
     await eventually(
       () => site().onLaptop(`curl -fsS http://${addressOf(0)}:8000/`),

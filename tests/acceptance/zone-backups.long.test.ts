@@ -155,7 +155,7 @@ describe('the backups of the Compose shop in three zones', function () {
     await writeAndBackUp();
     await site().machine('london').powerOff();
     await site().machine('office').reinstall();
-    const restore = `skein machines add root@${addressOfZone('office')} --restore ${BUCKET} --yes`;
+    const restore = `skein machines add root@${addressOfZone('office')} --restore ${BUCKET} --yes --replaces-original`;
     assert.match((await site().onLaptop(`${ENVIRONMENT}; ${restore}`)).output, /--all-zones/);
     await run(`${restore} --all-zones`);
     await assertComplete('-n shop');

@@ -142,7 +142,7 @@ describe('a backup', function () {
     // Their pods are stopped too: here they would outlive the peers, unlike on a lost machine.
     await Promise.all(OLD.map((name) => zone.stop(name)));
     for (const name of OLD) rmSync(zone.directoryOf(name), { recursive: true });
-    await zone.start('new', restore('--yes'));
+    await zone.start('new', restore('--yes', '--replaces-original'));
     await untilPods(zone.at('new'), areBack);
     const old = (...line: readonly string[]): Promise<Ran> =>
       skein([...line, '--kubeconfig', kubeconfig, '--peer', zone.apiOf('new')]);
@@ -243,6 +243,71 @@ spec:
     const owner = statSync(other).uid;
     await run(['restore', file, 'pvc/data', '--overwrite', ...words]);
     assert.equal(statSync(other).uid, owner);
+  });
+});
+
+describe('a cluster that is restored for a rehearsal', function () {
+  let production: SmallZone;
+  let rehearsal: SmallZone;
+  const { path: directory, remove } = temporaryDirectory();
+  const cellar = join(directory, 'cellar');
+  const passphrase = `--passphrase-file=${join(directory, 'passphrase')}`;
+
+  const inProduction = (...words: readonly string[]): Promise<Ran> =>
+    insist(() => production.skein('live', words));
+  const inRehearsal = (...words: readonly string[]): Promise<Ran> =>
+    insist(() => rehearsal.skein('copy', words));
+  const lastBackup = async (run: typeof inProduction): Promise<string> => {
+    const last = async (): Promise<string | undefined> =>
+      /^Last: (\S+)/m.exec((await run('backup', 'schedule')).out)?.[1];
+    return (await eventually(last, (name) => name !== undefined))!;
+  };
+  const ownerIn = async (run: typeof inProduction): Promise<string> => {
+    await run('delete', 'configmap', 'owner', '--ignore-not-found');
+    await run('restore', cellar, 'configmap/owner', passphrase);
+    return (await run('get', 'configmap', 'owner', '-o', 'jsonpath={.data.name}')).out.trim();
+  };
+
+  before(async () => {
+    writeFileSync(join(directory, 'passphrase'), PASSPHRASE);
+    mkdirSync(cellar);
+    production = createSmallZone();
+    rehearsal = createSmallZone();
+    await production.start('live');
+    await inProduction('create', 'configmap', 'owner', '--from-literal=name=production');
+    await inProduction('backup', 'schedule', cellar, '--keep=1', passphrase);
+    await lastBackup(inProduction);
+    // Here it cannot be out of the rehearsal's reach in another way.
+    await production.stop('live');
+    await rehearsal.start('copy', [`--restore=${cellar}`, passphrase, '--yes']);
+  });
+  after(async () => {
+    await Promise.all([production.end(), rehearsal.end()]);
+    remove();
+  });
+
+  it("has a paused schedule, as the doctor says, and finds the original's backups", async () => {
+    await eventually(
+      () => rehearsal.skein('copy', ['doctor']),
+      ({ code, out }) => code === 1 && /schedule is paused[^]*--resume/.test(out),
+    );
+    assert.equal(await ownerIn(inRehearsal), 'production');
+    assert.match((await inRehearsal('backup', 'schedule')).out, /^Paused[^]*^No backup has been/m);
+    assert.equal(readdirSync(cellar).length, 1);
+  });
+
+  it('writes its own series once it is resumed, which the original does not use', async () => {
+    const before = readdirSync(cellar);
+    await inRehearsal('patch', 'configmap', 'owner', '-p', '{"data":{"name":"rehearsal"}}');
+    await inRehearsal('backup', 'schedule', '--resume');
+    const own = await lastBackup(inRehearsal);
+    assert.deepEqual(readdirSync(cellar).sort(), [...before, own].sort());
+    assert.equal(await ownerIn(inRehearsal), 'rehearsal');
+    await rehearsal.stop('copy');
+    await production.start('live');
+    assert.equal(await ownerIn(inProduction), 'production');
+    const words = ['up', `--data=${join(directory, 'third')}`, `--restore=${cellar}`, passphrase];
+    assert.match((await skein(words)).err, /several series of backups/);
   });
 });
 

@@ -133,6 +133,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   'a claim gets another volume': [
     ['actors/zone/storage/moves/move-plan', 'running.length === 0', 'true', 'actors/zone/storage/move-plan'],
     ['actors/zone/storage/moves/move-plan', "facts.progress?.state === 'verified'", 'true', 'actors/zone/storage/move-plan'],
+    ['actors/zone/storage/moves/move-plan', 'switchRest(facts) ??', '', 'actors/zone/storage/move-plan'],
     ['actors/node/storage/moves/move-source', 'isFinal && (', 'false && (', 'actors/node/storage/moves/move-source'],
   ],
   'a moved claim gets its old volume back': [
@@ -263,7 +264,7 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/zone/backup/backup-retention', '&& !files.has(TORN_PREFIX + file)', '', 'actors/zone/backup/backup-retention'],
     ['actors/zone/backup/backup-retention', 'for (const file of claims)', 'for (const file of [])', 'actors/zone/backup/backup-retention'],
     ['actors/zone/backup/backup-retention', '.sort().slice(-keep)', '.slice(0, 0)', 'actors/zone/backup/backup-retention'],
-    ['actors/node/containers/volumes/disk/volume-archive', '|| hasChangedSince(path, sinceMs)', '', 'actors/node/containers/volumes/torn-copy'],
+    ['actors/zone/backup/backup-series', 'series?.name ?? cluster', 'cluster', 'actors/zone/backup/backup-series'],
   ],
   'a machine or a zone goes with a loaded image': [
     ['actors/peer/leaving', 'message === undefined || leavesData', 'true', 'actors/node/images/image-replicas'],

@@ -37,7 +37,6 @@ export function createSimulatedArchives(files: SimulatedFiles): VolumeArchives {
     Readable.from([Buffer.from(JSON.stringify(readMounted(files, path)))]);
   return {
     pack,
-    packLive: pack,
     fill: (path, over) => {
       let archive = '';
       return {

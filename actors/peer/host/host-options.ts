@@ -111,6 +111,8 @@ export interface HostOptions extends NodeSettings {
     readonly file: string;
     /** Absent if the data directory already belongs to a member, which needs no passphrase. */
     readonly passphrase?: string;
+    /** Without it, the schedule of backups is paused. */
+    readonly replacesOriginal?: boolean;
   };
   /**
    * The lifetimes of certificates that this peer signs. Default: 400 and 365 days. Shorter ones are for tests of

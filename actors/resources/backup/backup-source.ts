@@ -2,7 +2,7 @@
 
 import type { Mesh } from '../../../mesh/index.ts';
 import { currentAddresses } from '../../zone/federation/charter/own-entry.ts';
-import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
+import type { StoreView } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 import type { ObjectView } from '../../objects/objects.ts';
@@ -22,6 +22,7 @@ import {
 } from '../../zone/backup/backup-contents.ts';
 import type { BackupLock } from '../../zone/backup/backup-key.ts';
 import { writeBackup, type BackupLabel } from '../../zone/backup/backup-file.ts';
+import { seriesRecord } from '../../zone/backup/backup-series.ts';
 import type { OpenedParts } from '../peer-parts.ts';
 
 /** What a backup contains beside the state, encrypted like it. */
@@ -37,7 +38,7 @@ export interface BackupManifest {
   readonly peers: readonly { readonly name: string; readonly addresses: readonly string[] }[];
   /** The claims that have a volume. */
   readonly claims: readonly string[];
-  /** The loaded images that workloads use. Absent below format level 5. */
+  /** The loaded images that workloads use. Absent in backups that were made below format level 5. */
   readonly images?: readonly BackedUpImage[];
 }
 
@@ -77,12 +78,11 @@ export async function takeBackup(
     term: store.status().term,
     peers: membersIn(store.view, parts.mesh),
     claims: claimsWithData(objects.view),
-    ...(hasLevelFeature(store.view, 'block-backups') && {
-      images: backedUpImages(objects.view, store.view),
-    }),
+    images: backedUpImages(objects.view, store.view),
   };
   const label: BackupLabel = {
     cluster: manifest.cluster.name,
+    series: seriesRecord.read(store.view),
     zone,
     createdAt: new Date(clock.wallMs()).toISOString(),
     revision: store.view.revision(),

@@ -1,23 +1,33 @@
 // The schedule of backups as an API resource. There is one for the whole zone, named `zone`.
 
+import { z } from 'zod';
 import { writeRecords } from '../zone-settings.ts';
-import { hasLevelFeature, type Operation, type Store } from '../../../consensus/index.ts';
+import { type Operation, type Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import {
   backupReportRecord,
   backupSchedule,
+  maxPauseOf,
   reportKey,
   scheduleKey,
   scheduleRecord,
   SCHEDULES,
   type BackupSchedule,
 } from '../../zone/backup/backup-schedule.ts';
+import { seriesRecord } from '../../zone/backup/backup-series.ts';
 import { gapText, isFault, lacksData } from '../../zone/backup/backup-gaps.ts';
 import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 
 const NAME = 'zone';
 const kind = 'BackupSchedule';
+
+const scheduleRequest = backupSchedule.extend({
+  replacesOriginal: z
+    .boolean()
+    .optional()
+    .describe('In a restored cluster: records that the original is permanently gone.'),
+});
 
 export interface ScheduleDependencies {
   readonly store: Pick<Store, 'view' | 'transact'>;
@@ -25,10 +35,10 @@ export interface ScheduleDependencies {
 }
 
 function scheduleObject(
-  schedule: BackupSchedule & { readonly setAtMs: number },
+  schedule: BackupSchedule & { readonly setAtMs: number; readonly isPaused?: boolean | undefined },
   view: Store['view'],
 ) {
-  const { setAtMs, ...spec } = schedule;
+  const { setAtMs, isPaused, ...spec } = schedule;
   const { madeAtMs, failedAtMs, making, gaps = [], ...told } = backupReportRecord.read(view) ?? {};
   const runningSinceMs =
     making !== undefined && making.atMs > (failedAtMs ?? 0) ? making.atMs : undefined;
@@ -46,7 +56,13 @@ function scheduleObject(
       failedAt: times.madeAt,
       why: `the backup has no consistent copy of ${faults.join(', ')}`,
     };
-  const status = { ...times, ...told, ...incomplete, ...(shown.length > 0 && { gaps: shown }) };
+  const status = {
+    ...times,
+    ...told,
+    ...incomplete,
+    ...(isPaused === true && { isPaused }),
+    ...(shown.length > 0 && { gaps: shown }),
+  };
   return { kind, apiVersion, metadata, spec, status };
 }
 
@@ -61,16 +77,16 @@ export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraRe
 
   /** The status of an earlier schedule is deleted with it. */
   const write = async (
-    schedule: Operation & { readonly key: string },
+    changes: readonly (Operation & { readonly key: string })[],
     { behalf }: ExtraRequest,
   ) => {
-    const operations = [schedule, { type: 'delete', key: reportKey } as const];
+    const operations = [...changes, { type: 'delete', key: reportKey } as const];
     const written = await writeRecords(store, operations, behalf, 'the schedule');
     return written.ok ? undefined : written;
   };
 
   const set = async (request: ExtraRequest) => {
-    const spec = backupSchedule.safeParse(request.body['spec']);
+    const spec = scheduleRequest.safeParse(request.body['spec']);
     if (!spec.success) {
       const [issue] = spec.error.issues;
       return refuse('invalid', `spec.${issue!.path.join('.')}: ${issue!.message}`);
@@ -78,26 +94,29 @@ export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraRe
     if (spec.data.freeze === true && spec.data.volumes !== true) {
       return refuse('invalid', 'spec.freeze: needs spec.volumes');
     }
-    if (spec.data.volumes === true && !hasLevelFeature(store.view, 'volume-schedules')) {
-      const remedy = 'upgrade all peers, then run skein upgrade finish';
-      return refuse('invalid', `spec.volumes: older peers would leave the volumes out: ${remedy}`);
-    }
-    if (spec.data.maxPauseSeconds !== undefined && !hasLevelFeature(store.view, 'block-backups'))
+    const { replacesOriginal = false, ...wanted } = spec.data;
+    const series = seriesRecord.read(store.view);
+    if (replacesOriginal && series === undefined)
       return refuse(
         'invalid',
-        'spec.maxPauseSeconds: older peers would ignore it: upgrade all peers, then run skein upgrade finish',
+        'spec.replacesOriginal: this cluster was not restored, so leave it out',
       );
-    if (request.query.has('dryRun'))
-      return reply(scheduleObject({ ...spec.data, setAtMs: clock.wallMs() }, store.view));
-    const value = JSON.stringify({ ...spec.data, setAtMs: clock.wallMs() });
-    const refusal = await write({ type: 'put', key: scheduleKey, value }, request);
+    const schedule = {
+      ...wanted,
+      ...(wanted.volumes === true && { maxPauseSeconds: maxPauseOf(wanted) }),
+      setAtMs: clock.wallMs(),
+    };
+    if (request.query.has('dryRun')) return reply(scheduleObject(schedule, store.view));
+    const changes = [scheduleRecord.put(schedule)];
+    if (replacesOriginal) changes.push(seriesRecord.put({ ...series!, replacesOriginal }));
+    const refusal = await write(changes, request);
     return refusal ?? reply(objects()[0]);
   };
 
   const remove = async (request: ExtraRequest) => {
     const [before] = objects();
     if (before === undefined) return refuse('not-found', 'no backups are scheduled');
-    return (await write({ type: 'delete', key: scheduleKey }, request)) ?? reply(before);
+    return (await write([{ type: 'delete', key: scheduleKey }], request)) ?? reply(before);
   };
 
   return {
@@ -108,8 +127,8 @@ export function backupSchedules({ store, clock }: ScheduleDependencies): ExtraRe
       'The schedule of backups; at most one object, named `zone`. `to` is a directory or ' +
       "`s3://BUCKET/PREFIX`, and `secret` names the bucket's credentials. `atSeconds` counts from " +
       'midnight, UTC. `keep` is the number of backups to retain. The status has the last backup, ' +
-      'the start of one that is being written (`runningSince`), the claims of which it has no consistent copy (`gaps`), the pauses of pods (`notes`), and the last failure.',
-    spec: backupSchedule,
+      'the start of one that is being written (`runningSince`), the claims of which it has no consistent copy (`gaps`), the pauses of pods (`notes`), the last failure, and `isPaused` in a restored cluster until the schedule is created again.',
+    spec: scheduleRequest,
     verbs: ['get', 'list', 'create', 'delete'],
     handler: async (request) => {
       const { verb, name } = request;

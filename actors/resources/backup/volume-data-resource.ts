@@ -4,7 +4,6 @@
 // a geo-replicated volume is read without a pod, from a snapshot.
 
 import { z } from 'zod';
-import { hasLevelFeature, type Store } from '../../../consensus/index.ts';
 import { PAUSE_LIMIT_SECONDS } from '../../zone/backup/backup-schedule.ts';
 import type { Mesh } from '../../../mesh/index.ts';
 import { asSkeinError, failed, ok, SkeinError, unwrap } from '../../../runtime/index.ts';
@@ -38,7 +37,7 @@ import { apiVersion, refuse } from '../extra-replies.ts';
 
 const MIB = 1 << 20;
 const KIND = 'VolumeData';
-/** Tells clients that `spec.freeze` was obeyed. Peers of 0.2.0 ignore that field. */
+/** The command line of 0.5.0 refuses a response to `spec.freeze` without this type. */
 const FROZEN_TYPE = 'application/octet-stream; frozen=true';
 
 const spec = z.object({
@@ -74,7 +73,6 @@ export type VolumeDataRequest = z.input<typeof spec>;
 
 interface VolumeDataDependencies {
   readonly objects: Pick<Objects, 'view'>;
-  readonly store: Pick<Store, 'view'>;
   readonly mesh: Pick<Mesh, 'self' | 'memberNamed'>;
   /** Undefined at a witness. */
   readonly work: Pick<NodeParts, 'volumes' | 'driver' | 'disk' | 'geoVolumes'> | undefined;
@@ -198,11 +196,7 @@ export function volumeData(deps: VolumeDataDependencies): ExtraResource {
   const create = async ({ namespace, body }: ExtraRequest): Promise<Outcome> => {
     const asked = spec.safeParse(body['spec']);
     if (!asked.success) return refuse('invalid', `spec: ${z.prettifyError(asked.error)}`);
-    const { pod: name, volume, piece, freeze, claim } = asked.data;
-    // Until then the zone may go back to a release that cannot read change streams.
-    const maxPauseSeconds = hasLevelFeature(deps.store.view, 'block-backups')
-      ? asked.data.maxPauseSeconds
-      : undefined;
+    const { pod: name, volume, piece, freeze, claim, maxPauseSeconds } = asked.data;
     if (claim !== undefined) {
       if (piece !== undefined)
         return refuse('invalid', 'spec.piece: needs spec.pod instead of spec.claim');

@@ -1,5 +1,5 @@
-// Reads the files of a claim that a pod has mounted, as a change stream or a tar archive: on this node, or on another
-// over the mesh.
+// Reads the files of a claim that a pod has mounted: on this node, or on another over the mesh. Backups get a change
+// stream. A tar archive is for peers outside Linux, and for clients of the API that ask for no change stream.
 
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -16,7 +16,11 @@ import {
 } from '../../objects/storage/change-stream.ts';
 import { claimNameOf } from '../../objects/storage/volume-claims.ts';
 import { claimFileName } from '../../zone/backup/backup-file.ts';
-import { FREEZE_SECONDS, PAUSE_LIMIT_SECONDS } from '../../zone/backup/backup-schedule.ts';
+import {
+  FREEZE_SECONDS,
+  maxPauseOf,
+  PAUSE_LIMIT_SECONDS,
+} from '../../zone/backup/backup-schedule.ts';
 import { sealedAuthorityKey } from '../../zone/pki/records.ts';
 import type { OpenedParts, NodeParts } from '../peer-parts.ts';
 import {
@@ -84,7 +88,7 @@ export async function readVolume(
     const writers = freeze ? await freezableWriters(mounted) : [];
     if (typeof maxPauseSeconds === 'number' && disk.blocks !== undefined)
       return ok(sent(readChanges({ blocks: disk.blocks, path, mounted, clock }, request)));
-    if (writers.length === 0) return ok(sent(disk.archives.packLive(path)));
+    if (writers.length === 0) return ok(sent(disk.archives.pack(path)));
     // The pods wait only for the local disk, not for compression and the network.
     const files = await spool(async function* () {
       const thaw = await freezeWriters(mounted, FREEZE_SECONDS * 1_000);
@@ -182,7 +186,10 @@ export function serveVolumes(
       if (store.view.get(sealedAuthorityKey(from)) === undefined) {
         throw new SkeinError('forbidden', `peer ${from} does not hold the cluster's keys`);
       }
-      const files = await readVolume({ ...work, view, clock }, requestSchema.parse(header));
+      const request = requestSchema.parse(header);
+      // Until the schedule is migrated, a duty of 0.5.0 may name no pause. It stores a change stream all the same.
+      const maxPauseSeconds = maxPauseOf(request);
+      const files = await readVolume({ ...work, view, clock }, { ...request, maxPauseSeconds });
       if (!files.ok) throw files.error;
       await pipeline(files.value, withTrailer, stream);
     };

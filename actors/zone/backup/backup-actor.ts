@@ -8,7 +8,6 @@
 
 import {
   atRevision,
-  hasLevelFeature,
   type KeyValue,
   type Store,
   type TransactionResult,
@@ -43,6 +42,7 @@ import {
   waitMs,
 } from './backup-schedule.ts';
 import type { BackupReport, BackupSchedule, MadeBackup } from './backup-schedule.ts';
+import { seriesNameOf } from './backup-series.ts';
 import {
   fileNameOf,
   saveVolumes,
@@ -113,8 +113,7 @@ async function finishBackup(
   const write = (one: ObjectWrite) => objects.write([one], also, BEHALF);
   const claims = claimsOf(work);
   const files = new Map(claims.map(({ claim }) => [qualifiedName(claim), fileNameOf(claim)]));
-  const hasImages = label !== undefined && hasLevelFeature(store.view, 'block-backups');
-  const images = hasImages ? backedUpImages(objects.view, store.view) : [];
+  const images = backedUpImages(objects.view, store.view);
   const volumes = { ...work, name, schedule, destination, claims, images, write, signal };
   const saved: Result<SavedVolumes> =
     label === undefined
@@ -129,9 +128,10 @@ async function finishBackup(
     throw saved.ok ? error : saved.error;
   });
   const { gaps, notes } = unwrap(saved);
-  const siblings = gaps.some(({ isCovered }) => isCovered)
-    ? await siblingBackups(destination, name, scheduleMarker(schedule))
-    : [];
+  const siblings =
+    label !== undefined && gaps.some(({ isCovered }) => isCovered)
+      ? await siblingBackups(destination, name, scheduleMarker(schedule, label))
+      : [];
   const all = [...left, ...siblings].sort((a, b) => timeOf(a.name) - timeOf(b.name));
   const withLastGood = (gap: BackupGap): BackupGap => {
     const lastGood = lastGoodCopy(gap.isCovered === true ? all : left, files.get(gap.claim)!);
@@ -177,7 +177,11 @@ async function writeState(
   if (!taken.ok) return taken;
   const { label, bytes } = taken.value;
   const atMs = Date.parse(label.createdAt);
-  const making = { name: fileName(label.cluster, atMs), atMs, ...(volumes === true && { label }) };
+  const making = {
+    name: fileName(seriesNameOf(label), atMs),
+    atMs,
+    ...(volumes === true && { label }),
+  };
   const noted = await writeReport(work, kv, {
     ...backupReportRecord.read(work.store.view),
     making,
@@ -238,6 +242,11 @@ async function reportOutcome(
   await writeReport(args, schedule, report);
 }
 
+function isActive({ view }: Store): boolean {
+  const schedule = scheduleRecord.read(view);
+  return schedule !== undefined && schedule.isPaused !== true;
+}
+
 function backupLoop(args: BackupArguments): LoopDefinition {
   const { store } = args;
   /** The consecutive failures under one revision of the schedule. With another schedule, a backup may succeed at once. */
@@ -249,7 +258,7 @@ function backupLoop(args: BackupArguments): LoopDefinition {
     step: async (ctx) => {
       const { clock } = ctx;
       const kv = store.view.get(scheduleKey);
-      if (kv === undefined || !args.isFit()) {
+      if (kv === undefined || !isActive(store) || !args.isFit()) {
         // Another peer takes over the duty, or it is no longer needed.
         ctx.stop();
         return undefined;
@@ -281,7 +290,7 @@ export const backupDuty = (
   // The duty creates pods to mount the claims that no other pod has mounted.
   writes: { Pod: ['create', 'delete'] },
   need: {
-    exists: () => scheduleRecord.read(store.view) !== undefined && work.isFit(),
+    exists: () => isActive(store) && work.isFit(),
     watch: (changed) => {
       const stops = [scheduleRecord.watch(store, changed), store.onStatus(changed)];
       return () => stops.forEach((stop) => stop());

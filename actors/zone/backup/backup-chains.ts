@@ -7,14 +7,15 @@
 
 import { hash32 } from '../../kinds/values/stable-hash.ts';
 import type { BackupDestination } from './backup-destination.ts';
-import { SCHEDULE_PREFIX, volumeFolder } from './backup-file.ts';
+import { SCHEDULE_PREFIX, volumeFolder, type BackupLabel } from './backup-file.ts';
 import {
   parentsIn,
   removableBackups,
   type Retention,
   type StoredBackup,
 } from './backup-retention.ts';
-import { backupsOf, clusterOf, stampOf, timeOf, type BackupSchedule } from './backup-schedule.ts';
+import { backupsOf, seriesOf, stampOf, timeOf, type BackupSchedule } from './backup-schedule.ts';
+import { clusterOfSeries } from './backup-series.ts';
 
 const STREAM_PREFIX = 'stream+';
 const WEEK_MS = 7 * 86_400_000;
@@ -44,9 +45,17 @@ export const writeMarker = (
   marker: string,
 ): Promise<void> => destination.write(`${volumeFolder(name)}/${marker}`, emptyFile());
 
-/** The name of the marker that every backup of a schedule has, in all of its zones. */
-export const scheduleMarker = ({ lock }: Pick<BackupSchedule, 'lock'>): string =>
-  SCHEDULE_PREFIX + hash32(lock.salt).toString(16);
+/**
+ * The name of the marker that every backup of a schedule has, in all of its zones. A possible rehearsal has its own, so
+ * that nobody takes it for one of those zones.
+ */
+export function scheduleMarker(
+  { lock }: Pick<BackupSchedule, 'lock'>,
+  { series }: BackupLabel,
+): string {
+  const own = series === undefined || series.replacesOriginal ? '' : series.name;
+  return SCHEDULE_PREFIX + hash32(lock.salt + own).toString(16);
+}
 
 /** Each attempt to save a claim writes such a marker, with the id of its change stream. */
 export const streamMarker = (file: string, id: string): string => `${STREAM_PREFIX}${file}+${id}`;
@@ -71,7 +80,7 @@ export function createParentSearch(
     other < backup && chainOf(other, everySeconds) === chainOf(backup, everySeconds);
   const readIntact = async (): Promise<readonly StoredBackup[]> => {
     const intact: StoredBackup[] = [];
-    for (const name of backupsOf(await list(), clusterOf(backup)).filter(isBefore)) {
+    for (const name of backupsOf(await list(), seriesOf(backup)).filter(isBefore)) {
       const files = await list(volumeFolder(name));
       // Somebody may have deleted a link. The chain then goes on from before it.
       if (parentsIn(files).every((parent) => intact.some((one) => one.name === parent)))
@@ -91,11 +100,13 @@ export async function siblingBackups(
   marker: string,
 ): Promise<readonly StoredBackup[]> {
   const names = await destination.list();
-  const clusters = new Set(names.map(clusterOf));
-  clusters.delete(clusterOf(backup));
+  const cluster = clusterOfSeries(seriesOf(backup));
+  const others = [...new Set(names.map(seriesOf))].filter(
+    (one) => clusterOfSeries(one) !== cluster,
+  );
   const siblings: StoredBackup[] = [];
   // The newest may be incomplete still.
-  for (const name of [...clusters].flatMap((cluster) => backupsOf(names, cluster).slice(-2))) {
+  for (const name of others.flatMap((series) => backupsOf(names, series).slice(-2))) {
     const files = new Set(await destination.list(volumeFolder(name)));
     if (files.has(marker)) siblings.push({ name, files });
   }
@@ -108,7 +119,7 @@ export async function removeOutdated(
   retention: Retention,
 ): Promise<readonly StoredBackup[]> {
   const stored: StoredBackup[] = [];
-  for (const name of backupsOf(await destination.list(), clusterOf(retention.latest)))
+  for (const name of backupsOf(await destination.list(), seriesOf(retention.latest)))
     stored.push({ name, files: new Set(await destination.list(volumeFolder(name))) });
   const removable = removableBackups(stored, retention);
   for (const name of removable) await destination.remove(name);

@@ -16,6 +16,7 @@ import {
   type KeyCache,
 } from './backup-cipher.ts';
 import { backupLock, type BackupLock } from './backup-key.ts';
+import { restoredSeriesSchema, type RestoredSeries } from './backup-series.ts';
 
 /**
  * The backup format version. Raise it when anything in the file changes its meaning, so that older releases refuse the
@@ -37,6 +38,8 @@ const CHUNK_LIMIT_BYTES = 64 << 20;
 export interface BackupLabel {
   /** The name of the cluster. */
   readonly cluster: string;
+  /** Present if the cluster was restored. */
+  readonly series?: RestoredSeries | undefined;
   readonly zone: string;
   /** RFC 3339 */
   readonly createdAt: string;
@@ -46,6 +49,7 @@ export interface BackupLabel {
 
 const header = z.object({
   cluster: z.string(),
+  series: restoredSeriesSchema.optional(),
   zone: z.string(),
   createdAt: z.string(),
   revision: z.number(),
@@ -259,7 +263,6 @@ export function markerPrefixOf({ consistency, hasDump }: ChangesSummary): string
   return hasDump === true ? DUMP_PREFIX : TORN_PREFIX;
 }
 
-/** `skein restore` of 0.2.0 sends 2 MiB and up to one chunk more in a request, which must fit the API's limit. */
 const VOLUME_CHUNK_BYTES = 128 << 10;
 
 /** Joins the small chunks of `tar`, because each costs a round of compression and encryption. */

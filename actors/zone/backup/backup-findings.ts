@@ -1,10 +1,9 @@
 // What `skein doctor` reports about scheduled backups and their verification. Pure.
 
-import { hasLevelFeature, type StoreView } from '../../../consensus/index.ts';
+import type { StoreView } from '../../../consensus/index.ts';
 import type { BackupFinding, BackupProblem } from '../../objects/health/backup-problem.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { VERIFICATION, verificationOf } from '../../objects/storage/backup-verification.ts';
-import { isGeoVolume } from '../../objects/storage/geo-volumes.ts';
 import { isBackedUp } from './backup-contents.ts';
 import { gapRemedy, gapText, isFault, lacksData } from './backup-gaps.ts';
 import { backupReportRecord, scheduleRecord, type BackupSchedule } from './backup-schedule.ts';
@@ -16,31 +15,25 @@ type Objects = Pick<ObjectView, 'get' | 'list'>;
 const GRACE_MS = 3_600_000;
 const HOUR_MS = 3_600_000;
 
-function settingFindings(
-  view: Objects,
-  records: Records,
-  schedule: BackupSchedule,
-): readonly BackupFinding[] {
-  const volumes = view
+const PAUSED: BackupFinding = {
+  isFault: true,
+  sentence:
+    'the backup schedule is paused, because this cluster was restored and its original may still run',
+  remedy:
+    'if the original is gone, run skein backup schedule --resume --replaces-original; in a rehearsal, skein backup schedule --off',
+};
+
+function settingFindings(view: Objects, schedule: BackupSchedule): readonly BackupFinding[] {
+  const hasVolumes = view
     .list('PersistentVolumeClaim')
     .filter(isBackedUp)
-    .flatMap(({ spec }) => view.get('PersistentVolume', '', spec?.volumeName ?? '') ?? []);
-  const repeat = 'repeat your `skein backup schedule` command with';
-  if (schedule.volumes !== true) {
-    const sentence = 'the scheduled backups have no data of claims';
-    return volumes.length === 0
-      ? []
-      : [{ isFault: false, sentence, remedy: `${repeat} --volumes and --passphrase-file` }];
-  }
-  const isOutdated =
-    schedule.maxPauseSeconds === undefined && hasLevelFeature(records, 'block-backups');
-  if (!isOutdated || volumes.every(isGeoVolume)) return [];
-  const sentence = `the scheduled backups store all files again each time${schedule.freeze === true ? '' : ', and do not freeze a database that writes meanwhile'}`;
+    .some(({ spec }) => view.get('PersistentVolume', '', spec?.volumeName ?? '') !== undefined);
+  if (schedule.volumes === true || !hasVolumes) return [];
   return [
     {
       isFault: false,
-      sentence,
-      remedy: `${repeat} --passphrase-file: a new schedule is consistent and incremental`,
+      sentence: 'the scheduled backups have no data of claims',
+      remedy: 'repeat your `skein backup schedule` command with --volumes and --passphrase-file',
     },
   ];
 }
@@ -74,6 +67,7 @@ export function backupProblemOf(view: Objects, records: Records, nowMs: number):
   const schedule = scheduleRecord.read(records);
   const verifications = verificationFindings(view, nowMs);
   if (schedule === undefined) return { others: verifications };
+  if (schedule.isPaused === true) return { others: [PAUSED, ...verifications] };
   const report = backupReportRecord.read(records);
   const ageMs = nowMs - (report?.madeAtMs ?? schedule.setAtMs);
   const isLate = ageMs > schedule.everySeconds * 1_000 + GRACE_MS;
@@ -84,7 +78,7 @@ export function backupProblemOf(view: Objects, records: Records, nowMs: number):
       sentence: `the last scheduled backup ${gapText(gap)}`,
       remedy: gapRemedy(gap),
     })),
-    others: [...settingFindings(view, records, schedule), ...verifications],
+    others: [...settingFindings(view, schedule), ...verifications],
     ...(isLate && { lateHours: Math.floor(ageMs / HOUR_MS) }),
     ...(why !== undefined && { failure: { by, why } }),
   };

@@ -21,7 +21,8 @@ export const reportKey = `${PREFIX}report`;
 const LEAST_SECONDS = 300;
 const MOST_SECONDS = 31 * 86_400;
 const RETENTION_LIMIT = 500;
-/** The longest pause with `freeze`, unless the schedule has another. */
+/** The longest pause of pods, and that with `freeze`, unless the schedule has another. */
+export const PAUSE_SECONDS = 5;
 export const FREEZE_SECONDS = 15;
 export const PAUSE_LIMIT_SECONDS = 600;
 
@@ -36,11 +37,11 @@ export const backupSchedule = z.object({
   /** How many backups are retained. */
   keep: z.number().int().min(1).max(RETENTION_LIMIT),
   lock: backupLock,
-  /** Whether the files of all claims are saved too. From format level 3 on. */
+  /** Whether the files of all claims are saved too. */
   volumes: z.boolean().optional(),
   /** Whether the containers that use a claim are frozen while it is read. */
   freeze: z.boolean().optional(),
-  /** If set, volumes are saved as changed blocks, and one that changes meanwhile is frozen for at most this long. */
+  /** A volume that changes while it is read is frozen for at most this long. */
   maxPauseSeconds: z.number().min(0).max(PAUSE_LIMIT_SECONDS).optional(),
   /** The zone in which a user has set the schedule, and all zones that have got it. */
   origin: z.string().max(253).optional(),
@@ -53,6 +54,14 @@ export const backupSchedule = z.object({
 });
 
 export type BackupSchedule = z.infer<typeof backupSchedule>;
+
+interface PauseSettings {
+  readonly freeze?: boolean | undefined;
+  readonly maxPauseSeconds?: number | null | undefined;
+}
+
+export const maxPauseOf = ({ freeze, maxPauseSeconds }: PauseSettings): number =>
+  maxPauseSeconds ?? (freeze === true ? FREEZE_SECONDS : PAUSE_SECONDS);
 
 /** A backup's name, and the time that it captures. */
 const madeBackupSchema = z.object({
@@ -88,6 +97,8 @@ const storedSchedule = backupSchedule.extend({
   keep: z.number(),
   lock: z.object({ publicKey: z.string(), salt: z.string() }),
   setAtMs: z.number(),
+  /** Set by the restore of a cluster, until a user sets the schedule again. From format level 6 on. */
+  isPaused: z.boolean().optional(),
 });
 export const scheduleRecord = defineRecord(scheduleKey, storedSchedule);
 export const backupReportRecord = defineRecord<BackupReport>(reportKey, backupReportSchema);
@@ -113,21 +124,21 @@ export function waitMs(
 }
 
 /** Names sort by age. */
-export const fileName = (cluster: string, atMs: number): string =>
-  `${cluster}-${new Date(atMs).toISOString().replace(/[-:]|\.\d+/g, '')}.backup`;
+export const fileName = (series: string, atMs: number): string =>
+  `${series}-${new Date(atMs).toISOString().replace(/[-:]|\.\d+/g, '')}.backup`;
 
-export const clusterOf = (backup: string): string => backup.slice(0, backup.lastIndexOf('-'));
+export const seriesOf = (backup: string): string => backup.slice(0, backup.lastIndexOf('-'));
 
 /** Such as `20261220T031500Z`. */
-export const stampOf = (backup: string): string => backup.slice(clusterOf(backup).length + 1, -7);
+export const stampOf = (backup: string): string => backup.slice(seriesOf(backup).length + 1, -7);
 
 export const timeOf = (backup: string): number =>
   Date.parse(stampOf(backup).replace(/(....)(..)(..)T(..)(..)/, '$1-$2-$3T$4:$5:'));
 
-/** The cluster's backups, the oldest first. Files with other names are ignored. */
-export function backupsOf(names: readonly string[], cluster: string): readonly string[] {
+/** The backups of a series, the oldest first. Files with other names are ignored. */
+export function backupsOf(names: readonly string[], series: string): readonly string[] {
   const isOurs = (name: string): boolean =>
-    name.startsWith(`${cluster}-`) && /^\d{8}T\d{6}Z\.backup$/.test(name.slice(cluster.length + 1));
+    name.startsWith(`${series}-`) && /^\d{8}T\d{6}Z\.backup$/.test(name.slice(series.length + 1));
   return names.filter(isOurs).sort();
 }
 

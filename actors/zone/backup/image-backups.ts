@@ -39,7 +39,9 @@ export async function saveImages(
     const own = blobFileName(blob.digest);
     const parent = await findParent(own);
     const file =
-      parent?.files.has(scheduleMarker(schedule)) === true ? PARENT_PREFIX + parent.name : own;
+      parent?.files.has(scheduleMarker(schedule, label)) === true
+        ? PARENT_PREFIX + parent.name
+        : own;
     if (written.has(file)) return;
     if (file === own)
       await destination.write(

@@ -5,7 +5,6 @@ import type { Stored } from '../../kinds/kinds.ts';
 import { qualifiedName } from '../../kinds/meta/meta.ts';
 import type { ObjectWrite } from '../../objects/objects.ts';
 import { isRestorePending } from '../../objects/storage/pending-restore.ts';
-import { withTornCheck } from '../../objects/storage/torn-copy.ts';
 import {
   peekHeader,
   summaryText,
@@ -36,7 +35,7 @@ import {
   writeBackup,
 } from './backup-file.ts';
 import type { VolumeManifest } from './backup-file.ts';
-import type { BackupSchedule } from './backup-schedule.ts';
+import { maxPauseOf, type BackupSchedule } from './backup-schedule.ts';
 import type { BackupGap } from './backup-gaps.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -45,15 +44,15 @@ export interface ClaimReading {
   readonly claim: Claim;
   /** Whether the containers that use the claim are frozen while it is read. */
   readonly freeze: boolean;
-  /** Asks for a change stream with these ids. */
-  readonly maxPauseSeconds: number | undefined;
+  readonly maxPauseSeconds: number;
+  /** The ids of the change stream. */
   readonly chain: { readonly id: string; readonly parent: string | undefined };
   /** Writes on behalf of the duty, which may create and delete pods. */
   readonly write: (write: ObjectWrite) => Promise<Result<unknown>>;
   readonly signal: AbortSignal;
 }
 
-/** A change stream or a tar archive, which throws if it is incomplete. */
+/** A change stream, or a tar archive from a peer outside Linux. Throws if it is incomplete. */
 export type ReadClaim = (reading: ClaimReading) => AsyncIterable<Uint8Array>;
 
 /**
@@ -119,8 +118,7 @@ export async function saveVolumes(backup: VolumeBackup): Promise<SavedVolumes> {
   const savedBefore = await listFiles();
   const failures: string[] = [];
   const summaries = new Map<string, ChangesSummary | undefined>();
-  const isMarked = schedule.maxPauseSeconds !== undefined || backup.images.length > 0;
-  if (isMarked) await writeMarker(backup, scheduleMarker(schedule));
+  await writeMarker(backup, scheduleMarker(schedule, backup.label));
   for (const zoned of claims) {
     const { claim } = zoned;
     const obstacle = obstacleOf(zoned);
@@ -146,7 +144,7 @@ export async function saveVolumes(backup: VolumeBackup): Promise<SavedVolumes> {
       `${name} lacks the data of ${failures.slice(0, NAMED_LIMIT).join('; ')}${more}`,
     );
   }
-  if (isMarked) await writeMarker(backup, DONE_MARKER);
+  await writeMarker(backup, DONE_MARKER);
   const files = await listFiles();
   const gaps = claims
     .flatMap((zoned) => gapOf(zoned, files) ?? [])
@@ -196,7 +194,8 @@ async function saveFiles(
   findParent: FindParent,
 ): Promise<ChangesSummary | undefined> {
   const { name, label, schedule, destination, readClaim, write, signal } = backup;
-  const { lock, freeze = false, maxPauseSeconds } = schedule;
+  const { lock, freeze = false } = schedule;
+  const maxPauseSeconds = maxPauseOf(schedule);
   const file = fileNameOf(claim);
   const manifest: VolumeManifest = {
     namespace: claim.metadata.namespace,
@@ -211,9 +210,11 @@ async function saveFiles(
       `${volumeFolder(name)}/${file}`,
       writeBackup(label, lock, { ...manifest, ...more }, inLargeChunks(bytes), version),
     );
-  const parent = maxPauseSeconds === undefined ? undefined : await findParent(file);
+  const parent = await findParent(file);
   const parentId =
-    parent?.files.has(scheduleMarker(schedule)) === true ? streamIdOf(parent, file) : undefined;
+    parent?.files.has(scheduleMarker(schedule, label)) === true
+      ? streamIdOf(parent, file)
+      : undefined;
   const chain = { id: backup.newStreamId(), parent: parentId };
   const { header, bytes, close } = await peekHeader(
     readClaim({ claim, freeze, maxPauseSeconds, chain, write, signal }),
@@ -221,10 +222,7 @@ async function saveFiles(
   let summary: ChangesSummary | undefined;
   try {
     if (header === undefined) {
-      await store(
-        {},
-        withTornCheck(bytes, () => writeMarker(backup, TORN_PREFIX + file)),
-      );
+      await store({}, bytes);
       return undefined;
     }
     const changes = { parent: header.parent && parent!.name, usedBytes: header.usedBytes };

@@ -5,11 +5,17 @@ import { EXIT, isNotFound, wrongUsage } from '../../shell/failure.ts';
 import { givenPassphrase, passphraseFlag, printPassphrase } from '../passphrase-flags.ts';
 import { accessFromEnvironment, assertAccepted, isBucket } from '../backup-folder.ts';
 import { freezingOf, volumeFlags } from '../volume-flags.ts';
-import { lockFor, newPassphrase, type BackupScheduleObject } from '../../../actors/index.ts';
+import {
+  lockFor,
+  maxPauseOf,
+  newPassphrase,
+  type BackupScheduleObject,
+} from '../../../actors/index.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 import {
   OWN_SECRET_NAME,
   removeSchedule,
+  resumeSchedule,
   scheduleBackups,
   storeBucketAccess,
 } from '../../zones/backup-schedules.ts';
@@ -20,19 +26,18 @@ import { secondsFlag } from '../../shell/argument-checks.ts';
 const NAME = 'backup schedule';
 const DAY = '24h';
 const KEPT = 14;
+const PAUSED_TEXT =
+  'Paused, because this cluster was restored. If the original is gone, run: skein backup schedule --resume --replaces-original\n';
 const clockText = (seconds: number): string =>
   new Date(seconds * 1_000).toISOString().slice(11, 16);
 
 function settingsText({ spec }: BackupScheduleObject): string {
-  const { to, everySeconds, atSeconds, keep, volumes, freeze, maxPauseSeconds, zones } = spec;
+  const { to, everySeconds, atSeconds, keep, volumes, zones } = spec;
   const every =
     everySeconds % 3_600 === 0
       ? `${everySeconds / 3_600} h`
       : `${Number((everySeconds / 60).toFixed(1))} min`;
-  const ofArchives = freeze ? ' and frozen pods' : '';
-  const pauses =
-    maxPauseSeconds === undefined ? ofArchives : ` and pauses of up to ${maxPauseSeconds} s`;
-  const withVolumes = volumes ? `, with volumes${pauses}` : '';
+  const withVolumes = volumes ? `, with volumes and pauses of up to ${maxPauseOf(spec)} s` : '';
   const inZones = zones === undefined ? '' : `, in the zones ${zones.join(', ')}`;
   return `Every ${every}, counted from ${clockText(atSeconds)} UTC, to ${to}${withVolumes}${inZones}; ${keep} ${keep === 1 ? 'is' : 'are'} kept.\n`;
 }
@@ -41,6 +46,7 @@ function scheduleText(found: BackupScheduleObject): string {
   const { madeAt, runningSince, name, failedAt, why, by, gaps = [], notes = [] } = found.status;
   return [
     settingsText(found),
+    found.status.isPaused === true ? PAUSED_TEXT : '',
     madeAt === undefined
       ? 'No backup has been made yet.\n'
       : `Last: ${name} at ${madeAt}, by ${by}.\n`,
@@ -107,7 +113,7 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
   if (access !== undefined) await assertAccepted(context, to, access);
   if (given === undefined) await printPassphrase(terminal, passphrase);
   if (access !== undefined) await storeBucketAccess(client, access);
-  const replaced = await scheduleBackups(context, spec, args.text('max-pause') !== undefined);
+  const replaced = await scheduleBackups(context, spec);
   if (given === undefined)
     terminal.err(
       'The backups can only be decrypted with this passphrase, and it cannot be recovered: store it outside the cluster.\n',
@@ -125,9 +131,12 @@ async function schedule(invocation: Invocation): Promise<number | void> {
   const { args, terminal, session } = invocation;
   const [to, ...more] = args.positionals;
   const isEnd = args.isSet('off') === true;
-  if (more.length > 0 || (isEnd && to !== undefined)) {
-    throw wrongUsage('Specify one directory or bucket, or --off.');
+  const resumes = args.isSet('resume') === true;
+  const replacesOriginal = args.isSet('replaces-original') === true;
+  if (more.length > 0 || [to !== undefined, isEnd, resumes].filter(Boolean).length > 1) {
+    throw wrongUsage('Specify one directory or bucket, --off or --resume.');
   }
+  if (replacesOriginal && !resumes) throw wrongUsage('--replaces-original needs --resume.');
   freezingOf(args);
   if (to !== undefined) return set(invocation, to);
   if (args.isSet('volumes') === true) {
@@ -135,6 +144,14 @@ async function schedule(invocation: Invocation): Promise<number | void> {
   }
   const context = { ...(await session()), terminal };
   const { client } = context;
+  if (resumes) {
+    const hasChanged = await resumeSchedule(client, replacesOriginal);
+    return terminal.out(
+      hasChanged
+        ? 'The schedule is active, and a backup starts now.\n'
+        : 'The schedule is not paused.\n',
+    );
+  }
   try {
     if (isEnd) {
       const failed = await removeSchedule(context);
@@ -161,6 +178,10 @@ export const backupScheduleCommand: Command = {
     'keys-from-env': { help: 'store the AWS_… variables of this shell as that Secret' },
     ...volumeFlags,
     off: { help: 'remove the schedule' },
+    resume: { help: 'end the pause of a restored cluster, which writes a new series of backups' },
+    'replaces-original': {
+      help: 'with --resume: the original is gone, so restores prefer this series',
+    },
     ...passphraseFlag,
   },
   asksPeer: true,

@@ -11,13 +11,13 @@ import { EXIT, refused, unlessUnavailable, wrongUsage } from '../../shell/failur
 import { verifiableUntilMs } from '../backup-choice.ts';
 import { isBucket, openFolder } from '../backup-folder.ts';
 import { COPY_OF } from '../isolated-copy.ts';
-import { findBackup, unlockBackup, type Backup } from '../opened-backup.ts';
+import { findBackup, runningCluster, unlockBackup, type Backup } from '../opened-backup.ts';
 import { neededPassphrase, passphraseFlag } from '../passphrase-flags.ts';
 import { verifyNamespace } from '../verification.ts';
 import { atFlag, copyFlags, timeoutMsOf, untilMsOf } from '../volume-flags.ts';
 
 const isFirstRunning = ({ status }: BackupScheduleObject): boolean =>
-  status.madeAt === undefined && status.failedAt === undefined;
+  status.madeAt === undefined && status.failedAt === undefined && status.isPaused !== true;
 
 /** The schedule, if it writes to `given` or nothing is given. Waits for its first backup. */
 async function scheduleToVerify(
@@ -83,10 +83,10 @@ async function verify({ args, terminal, session }: Invocation): Promise<number> 
       `The schedule writes to the directory ${location} of the machines, which this computer does not have. Mount it here, or run the command on a machine.`,
     );
   const untilMs = verifiableUntilMs(atMs, schedule?.status.runningSince);
-  const { cluster } = (await client.api.peerStatuses.get('self')).status;
+  const running = runningCluster(await client.api.peerStatuses.get('self'));
   const open = async (): Promise<Backup> =>
     unlockBackup(
-      await findBackup(await openFolder(terminal, location, client), { untilMs, cluster }),
+      await findBackup(await openFolder(terminal, location, client), { untilMs, running }),
       passphrase,
     );
   let opened: Promise<Backup> | undefined;

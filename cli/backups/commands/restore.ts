@@ -10,7 +10,7 @@ import { describeBackup, isBucket, listBackups, openFolder } from '../backup-fol
 import { imagesIn, loadImages } from '../backup-images.ts';
 import { backupRows } from '../backup-listing.ts';
 import { type NamedObject, readBackupObjects } from '../backup-objects.ts';
-import { findBackup, timeText, type Backup } from '../opened-backup.ts';
+import { findBackup, runningCluster, timeText, type Backup } from '../opened-backup.ts';
 import { neededPassphrase, passphraseFlag } from '../passphrase-flags.ts';
 import { fillPendingClaims } from '../pending-claims.ts';
 import { planCopy, startCopy } from '../restore-copy.ts';
@@ -50,7 +50,7 @@ async function open(
   const folder = await openFolder(terminal, location, context.client);
   const own =
     folder.named === undefined ? await context.client.api.peerStatuses.get('self') : undefined;
-  const found = await findBackup(folder, { untilMs, cluster: own?.status.cluster });
+  const found = await findBackup(folder, { untilMs, running: own && runningCluster(own) });
   const backup = await unlockUsable(found, passphrase);
   if (own !== undefined)
     terminal.err(`Using ${backup.file.path}, from ${timeText(backup.chosen.timeMs)}.\n`);

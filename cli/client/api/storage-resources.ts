@@ -46,11 +46,10 @@ export const storageResources = (send: SendJson) => ({
     >(send, 'VolumeUndeletion', 'volumeundeletions', namespace),
   trashSettings: skeinCollection<TrashSettings>(send, 'TrashSettings', 'trashsettings'),
   backups: skeinCollection<never>(send, 'Backup', 'backups'),
-  backupSchedules: skeinCollection<BackupScheduleObject, Pick<BackupScheduleObject, 'spec'>>(
-    send,
-    'BackupSchedule',
-    'backupschedules',
-  ),
+  backupSchedules: skeinCollection<
+    BackupScheduleObject,
+    { readonly spec: BackupScheduleObject['spec'] & { readonly replacesOriginal?: boolean } }
+  >(send, 'BackupSchedule', 'backupschedules'),
   volumeData: (namespace: string) =>
     skeinCollection<unknown, { readonly spec: VolumeDataRequest }>(
       send,

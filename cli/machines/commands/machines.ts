@@ -78,7 +78,7 @@ const add: Command = {
     if (passed.text('name') !== undefined && args.positionals.length > 1)
       throw wrongUsage('--name is for one machine.');
     const location = args.text('restore');
-    refuseWithoutRestore(args, ['at', 'all-zones', 'passphrase-file']);
+    refuseWithoutRestore(args, ['at', 'all-zones', 'replaces-original', 'passphrase-file']);
     const backup = location === undefined ? undefined : await openLostCluster(invocation, location);
     // Here --zone may name a zone that does not exist yet.
     let opened: Session | undefined;

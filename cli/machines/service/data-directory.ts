@@ -38,6 +38,7 @@ export function firstStartFlags(options: HostOptions): readonly string[] {
     ...(joining === undefined ? [] : [`--join=${joining.address}`]),
     ...secretFlag('token-file', joining?.token),
     ...(restore === undefined ? [] : [`--restore=${restore.file}`, '--yes']),
+    ...(restore?.replacesOriginal === true ? ['--replaces-original'] : []),
     ...secretFlag('passphrase-file', restore?.passphrase),
     ...(options.mayMigrate === true ? ['--migrate'] : []),
   ];

@@ -73,6 +73,7 @@ const FIRST_START = [
   'restore',
   'at',
   'all-zones',
+  'replaces-original',
   'passphrase-file',
   'migrate',
   'yes',

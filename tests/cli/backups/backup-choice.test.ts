@@ -13,6 +13,7 @@ const HOUR_MS = 3_600_000;
 const backup = (cluster: string, hour: number, files: string, schedule = 'ours'): ListedBackup => ({
   name: `${cluster}-${hour}`,
   cluster,
+  series: cluster,
   timeMs: hour * HOUR_MS,
   files: new Set([`schedule+${schedule}`, 'done+', ...files.split(' ').filter(Boolean)]),
 });

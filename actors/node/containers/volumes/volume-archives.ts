@@ -13,10 +13,8 @@ export interface VolumeFilling {
 
 /** Owners are stored as numeric ids. A stream fails if files cannot be read. */
 export interface VolumeArchives {
-  /** Packs a snapshot or a frozen volume. */
+  /** Files that change meanwhile are no failure. */
   readonly pack: (path: string) => Readable;
-  /** Packs a volume to which pods may write, and marks the stream if it is torn. */
-  readonly packLive: (path: string) => Readable;
   /** `over` is called once the filling has ended, whatever the outcome. */
   readonly fill: (path: string, over: () => void) => VolumeFilling;
 }

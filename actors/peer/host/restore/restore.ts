@@ -28,6 +28,7 @@ import {
 import type { BackupLabel } from '../../../zone/backup/backup-file.ts';
 import { secretKeysIn, type BackupManifest } from '../../../resources/backup/backup-source.ts';
 import { ALL_ZONES_MARKER, removeFederation } from './lost-federation.ts';
+import { beginSeries } from './new-series.ts';
 import { removeStaleState } from './stale-state.ts';
 import { hostLabel } from '../host-machine.ts';
 import type { HostOptions } from '../host-options.ts';
@@ -56,7 +57,7 @@ const nameOf = ({ cluster, createdAt }: BackupLabel): string => `${cluster} ${cr
  */
 export async function restoreZone(
   request: RestoreRequest,
-  { file, passphrase = '' }: NonNullable<HostOptions['restore']>,
+  { file, passphrase = '', replacesOriginal = false }: NonNullable<HostOptions['restore']>,
 ): Promise<Credentials> {
   const { identity, issuer, clock, random } = request;
   const disk = nodeDisk();
@@ -96,6 +97,7 @@ export async function restoreZone(
             { images: manifest.images ?? [], hasData },
             { nowMs, random },
           );
+        yield beginSeries(view, label, replacesOriginal, { nowMs, random });
         yield bootstrapRecords(founder, authority, nowMs);
         yield secretKeysIn(manifest).map((key) =>
           boxTo(identity.peer, identity.sealing.publicKey, key),

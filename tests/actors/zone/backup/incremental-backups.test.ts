@@ -51,7 +51,8 @@ async function check(destination: BackupDestination): Promise<void> {
     });
     await removeOutdated(destination, { keep: 2, claims: new Set(['shop.db']), latest: name });
     const left = backupsOf(await destination.list(), 'c').map((one) => Number(one.slice(8, 10)));
-    return [(await destination.list(`${name}.volumes`)).toSorted(), left];
+    const files = await destination.list(`${name}.volumes`);
+    return [files.filter((file) => !/^(done|schedule)\+/.test(file)).toSorted(), left];
   };
   const after = (day: number) => [`after+${nameOf(day)}`, 'shop.db'];
   deepEqual(await backUp(5), [['shop.db'], [5]]);

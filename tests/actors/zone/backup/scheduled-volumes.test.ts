@@ -5,8 +5,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
-import { lockFor, withPendingRestore } from '../../../../actors/index.ts';
-import { TORN_MARK } from '../../../../actors/objects/storage/torn-copy.ts';
+import { isCopy, lockFor, withPendingRestore } from '../../../../actors/index.ts';
+import { headerFrame, summaryFrame } from '../../../../actors/objects/storage/change-stream.ts';
 import type { BackupDestination } from '../../../../actors/zone/backup/backup-destination.ts';
 import { openBackupDestination } from '../../../../actors/zone/backup/destinations/open-destination.ts';
 import {
@@ -33,11 +33,12 @@ async function check(destination: BackupDestination): Promise<void> {
       schedule,
       destination,
       claims: claims.map((one) => ({ claim: one })) as VolumeBackup['claims'],
-      readClaim: async function* ({ claim: { metadata } }) {
+      readClaim: async function* ({ claim: { metadata }, maxPauseSeconds }) {
+        assert.equal(maxPauseSeconds, 5, 'a schedule that is not migrated has the default');
         read.push(metadata.name);
-        yield Buffer.from('files');
-        if (metadata.name === 'busy') yield* [TORN_MARK.subarray(0, 5), TORN_MARK.subarray(5)];
+        yield headerFrame({ id: 'id', usedBytes: 0 });
         if (metadata?.name === broken) throw new Error('its node is down');
+        yield summaryFrame({ consistency: metadata.name === 'busy' ? 'torn' : 'unchanged' });
       },
       snapshotsOf: () => undefined,
       images: [],
@@ -46,13 +47,15 @@ async function check(destination: BackupDestination): Promise<void> {
       write: () => Promise.resolve(ok(undefined)),
       signal,
     });
+  const copies = async (): Promise<readonly string[]> =>
+    (await destination.list('one.backup.volumes')).filter(isCopy);
   await destination.write('one.backup', Readable.from([Buffer.from('state')]));
   const claims = [claim('a'), claim('b'), claim('unbound', 'Pending')];
   await assert.rejects(save(claims, 'a'), /lacks the data of shop\/a: its node is down$/);
-  assert.deepEqual(await destination.list('one.backup.volumes'), ['shop.b']);
+  assert.deepEqual(await copies(), ['shop.b']);
   await save(claims);
   assert.deepEqual(read, ['a', 'b', 'a']);
-  assert.deepEqual(await destination.list('one.backup.volumes'), ['shop.a', 'shop.b']);
+  assert.deepEqual(await copies(), ['shop.a', 'shop.b']);
   await assert.rejects(save([withPendingRestore(claim('c'))]), /shop\/c: the claim is waiting/);
   assert.deepEqual((await save([...claims, claim('busy'), claim('gone', 'Lost')])).gaps, [
     { claim: 'shop/unbound', reason: 'unbound' },

@@ -1,12 +1,13 @@
 // When a volume move stops pods, switches volumes, goes back, and deletes its copy.
 
-import { deepEqual } from 'node:assert/strict';
+import { deepEqual, ok } from 'node:assert/strict';
 import {
   moveRecords,
   progressRecords,
   type MoveProgress,
   type VolumeMove,
 } from '../../../../actors/objects/storage/volume-moves.ts';
+import { PLAN_LIMIT } from '../../../../actors/zone/duties/plan-size.ts';
 import { planMove } from '../../../../actors/zone/storage/moves/move-plan.ts';
 import { moveHolder } from '../../../../actors/zone/storage/moves/move-objects.ts';
 import { createSeededRandom } from '../../../../runtime/index.ts';
@@ -27,8 +28,8 @@ const pair = (name: string, volumeName: string): readonly TestObject[] => [
     kind: 'PersistentVolumeClaim',
     object: {
       metadata: { namespace: 'shop', name },
-      spec: { volumeName },
-      status: { phase: 'Bound' },
+      spec: { volumeName, accessModes: ['ReadWriteOnce'] },
+      status: { phase: 'Bound', capacity: { storage: '1Gi' } },
     },
   },
   {
@@ -123,6 +124,66 @@ function step({
   });
   return [((put && moveRecords.parse(put.value)) ?? move).phase, ...effects];
 }
+
+describe('a restore of more claims than one transaction can take', () => {
+  const names = Array.from({ length: 130 }, (_, index) => `c${index}`);
+  const record = moveRecords.at(KEY);
+
+  /** The move after one step, and the names of the objects that the step writes. */
+  function wideStep(given: Partial<VolumeMove>, objects: readonly TestObject[]) {
+    const move: VolumeMove = {
+      id: 'm',
+      claims: names.map((name) => ({ name, volume: `old-${name}`, className: 'local' })),
+      node: 'one',
+      phase: 'copying',
+      sinceMs: 0,
+      restore: { source: '', usedBytes: 0, renewedMs: 0, isFilled: true },
+      ...given,
+    };
+    const records = recordsOf({ [record.key]: move });
+    const { writes, also } = planMove(
+      { view: viewOf(objects), records, tryPlacement: () => [] },
+      KEY,
+      {
+        nowMs: 0,
+        random: createSeededRandom(1),
+      },
+    );
+    ok(writes.length <= PLAN_LIMIT, `${writes.length} writes`);
+    const put = also?.success.find((operation) => operation.type === 'put');
+    const next = (put && moveRecords.parse(put.value)) ?? move;
+    return { next, written: writes.map(({ object }) => object.metadata?.name) };
+  }
+  const olds = names.flatMap((name) => pair(name, `old-${name}`));
+  const copiesOf = (claims: readonly string[]): readonly TestObject[] =>
+    claims.flatMap((name) => pair(`${name}-new-m`, `new-${name}`));
+
+  it('goes on only when all new claims exist, and when all old volumes are marked', () => {
+    deepEqual(wideStep({ phase: 'measuring' }, olds).next.phase, 'measuring');
+    const rest = wideStep({ phase: 'measuring' }, [...olds, ...copiesOf(names.slice(1))]);
+    deepEqual([rest.next.phase, rest.written], ['copying', ['c0-new-m']]);
+    deepEqual(wideStep({ phase: 'stopping' }, olds).next.phase, 'stopping');
+  });
+
+  it('fails only when all copies are discarded', () => {
+    const { next } = wideStep({ isCancelled: true }, [...olds, ...copiesOf(names)]);
+    deepEqual(next.phase, 'copying');
+    const last = wideStep({ abandonedFor: next.abandonedFor }, [...olds, ...copiesOf(['c0'])]);
+    deepEqual([last.next.phase, last.written], ['failed', ['c0-new-m']]);
+  });
+
+  it('switches the rest even if it is cancelled, and leaves the marks if it cannot', () => {
+    const switched = names.slice(1).flatMap((name) => pair(name, `new-${name}`));
+    const objects = [...switched, ...pair('c0', 'old-c0')];
+    const going = wideStep({ phase: 'starting', isCancelled: true }, [
+      ...objects,
+      ...copiesOf(['c0']),
+    ]);
+    deepEqual([going.next.phase, going.written[0]], ['starting', 'c0']);
+    const stuck = wideStep({ phase: 'starting' }, objects);
+    deepEqual([stuck.next.phase, stuck.written], ['failed', []]);
+  });
+});
 
 describe('a volume move', () => {
   it('stops pods only after the copy, and if they would start again', () => {

@@ -5,7 +5,6 @@ import { spawn } from 'node:child_process';
 import { PassThrough, type Readable } from 'node:stream';
 import { failed, ok, SkeinError, type Result } from '../../../../../runtime/index.ts';
 import { spawnUnprotected } from '../../../../objects/containers/processes/peer-protection.ts';
-import { TORN_MARK } from '../../../../objects/storage/torn-copy.ts';
 import type { VolumeArchives, VolumeFilling } from '../volume-archives.ts';
 
 const STDERR_LIMIT = 4_096;
@@ -53,48 +52,17 @@ const startTar = (args: readonly string[]) => {
   const kill = (): void => {
     if (child.exitCode === null) child.kill('SIGKILL');
   };
-  return {
-    child,
-    ended,
-    kill,
-    sawChanges: () => /: file (changed|removed|shrank) /i.test(errorText),
-  };
+  return { child, ended, kill };
 };
 
-/** Whether a file or directory has changed since then. False also if `find` is not GNU's, and cannot tell. */
-function hasChangedSince(path: string, sinceMs: number): Promise<boolean> {
-  const args = ['-H', path, '-newerct', `@${(sinceMs / 1_000).toFixed(3)}`, '-print', '-quit'];
-  const child = spawnUnprotected(() =>
-    spawn('find', args, { detached: true, stdio: ['ignore', 'pipe', 'ignore'] }),
-  );
-  return new Promise((resolve) => {
-    child.stdout.on('data', () => resolve(true));
-    child.once('error', () => resolve(false)).once('close', () => resolve(false));
-  });
-}
-
-function pack(path: string, isTorn: (sawChanges: boolean) => Promise<boolean>): Readable {
+function packVolume(path: string): Readable {
   const tar = startTar(['--numeric-owner', '-C', path, '-cf', '-', '.']);
   tar.child.stdin.end();
   const packed = new PassThrough();
   tar.child.stdout.pipe(packed, { end: false });
   packed.once('close', tar.kill);
-  void tar.ended.then(async (done) => {
-    if (!done.ok) packed.destroy(done.error);
-    else if (await isTorn(tar.sawChanges())) packed.end(TORN_MARK);
-    else packed.end();
-  });
+  void tar.ended.then((done) => (done.ok ? packed.end() : packed.destroy(done.error)));
   return packed;
-}
-
-const packVolume = (path: string): Readable =>
-  pack(path, (sawChanges) => Promise.resolve(sawChanges));
-
-/** tar notices only a change to the file that it is reading, but a change to any other file also tears the copy. */
-function packLiveVolume(path: string): Readable {
-  // Rounded up, since the clock has only milliseconds. tar takes longer than that to start.
-  const sinceMs = Date.now() + 1;
-  return pack(path, async (sawChanges) => sawChanges || hasChangedSince(path, sinceMs));
 }
 
 function fillVolume(path: string, over: () => void): VolumeFilling {
@@ -124,6 +92,5 @@ function fillVolume(path: string, over: () => void): VolumeFilling {
 
 export const tarArchives: VolumeArchives = {
   pack: packVolume,
-  packLive: packLiveVolume,
   fill: fillVolume,
 };

@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { tarArchives } from '../../../../../actors/node/containers/volumes/disk/volume-archive.ts';
-import { TORN_MARK } from '../../../../../actors/objects/storage/torn-copy.ts';
 
 describe('the files of a volume', () => {
   const { PATH = '' } = process.env;
@@ -26,8 +25,8 @@ describe('the files of a volume', () => {
     return buffer(tarArchives.pack(directory));
   };
 
-  it('may change while they are read, which marks the copy as torn', async () => {
-    const expected = Buffer.concat([Buffer.from('files\n'), TORN_MARK]);
+  it('may change while they are read', async () => {
+    const expected = Buffer.from('files\n');
     assert.deepEqual(await packed('file changed as we read it'), expected);
   });
 
