@@ -151,6 +151,7 @@ export const backupRule: RecordRule = {
   refuse: ({ key }, { behalf }) => {
     const isSetting = behalf?.type === 'user' && behalf.action.resource === SCHEDULES;
     const isReport = behalf?.type === 'duty' && behalf.duty === BACKUP_DUTY && key === reportKey;
-    return isSetting || isReport ? undefined : 'only administrators may set the backup schedule';
+    const isMigration = behalf?.type === 'leader' && key === scheduleKey;
+    return isSetting || isReport || isMigration ? undefined : 'only administrators may set the backup schedule';
   },
 };
