@@ -72,27 +72,41 @@ async function listPodOwners(
   return [...users, ...workloads.flat()];
 }
 
-/** A database does not start from the files of two different moments, or loses rows. */
-export async function refuseMix({ namespace, zones }: ClaimSurvey, backup: Backup): Promise<void> {
+/**
+ * A database does not start from the files of two different moments, or loses rows. Unless `changesPresent`, only claims
+ * without data are written. Resolves with whether a pod has several of the written claims.
+ */
+export async function refuseMix(
+  { namespace, zones }: ClaimSurvey,
+  backup: Backup,
+  changesPresent: boolean,
+): Promise<boolean> {
   const hasCopy = (name: string): boolean => copyOf(backup, { namespace, name }) !== undefined;
+  let hasGroup = false;
   for (const { context, present, restored } of zones) {
+    const written = restored.filter(
+      (name) => hasCopy(name) && (changesPresent || !present.includes(name)),
+    );
+    if (written.length === 0) continue;
     const owners = await listPodOwners(context, namespace);
-    const written = restored.filter(hasCopy);
     for (const claim of written) {
-      const kept = claimsBeside(claim, owners, present).filter(
-        (other) => present.includes(other) && !written.includes(other),
-      );
+      const beside = claimsBeside(claim, owners, [...present, ...written]);
+      hasGroup ||= beside.some((other) => written.includes(other));
+      const kept = beside.filter((other) => present.includes(other) && !written.includes(other));
       if (kept.length === 0) continue;
+      const missing = kept.filter((name) => !restored.includes(name)).map((name) => `pvc/${name}`);
+      if (!changesPresent) missing.push('--replace');
       const lacking = kept.filter((name) => !hasCopy(name));
       const remedy =
         lacking.length === 0
-          ? `Add ${kept.map((name) => `pvc/${name}`).join(' ')} to the command.`
+          ? `Add ${missing.join(' ')} to the command.`
           : `The backup has no data of ${lacking.join(', ')}: choose another one.`;
       throw refused(
         `Pods use the claim ${claim} together with ${kept.join(', ')}, and would find restored data beside present data. Nothing was changed.\n${remedy} If the data of these claims is independent, add --partial instead.`,
       );
     }
   }
+  return hasGroup;
 }
 
 /** For each zone, the claims that have data both now and in the backup. Refuses if a file is missing. */

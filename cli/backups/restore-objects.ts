@@ -55,13 +55,13 @@ export async function restoreObjects(
   options: RestoreOptions,
 ): Promise<readonly CommandFailure[]> {
   const { terminal } = context;
-  const { backup, isDryRun, replaces = false, overwrites, isPartial = false } = options;
+  const { backup, from, isDryRun, replaces = false, overwrites, isPartial = false } = options;
   const claims = objects.filter(isClaim).map(claimOf);
   const changed = claims.filter(
-    (claim) => replaces || (overwrites && copyOf(backup, claim) !== undefined),
+    (claim) => from === undefined && (replaces || copyOf(backup, claim) !== undefined),
   );
   const survey = await surveyClaims(context, claims[0]?.namespace ?? '', changed);
-  if (!isPartial) await refuseMix(survey, backup);
+  const hasGroup = !isPartial && (await refuseMix(survey, backup, replaces || overwrites));
   const replacements = replaces ? await planReplacements(survey, backup) : [];
   const isReplaced = (object: ApiObject): boolean =>
     replaces && isClaim(object) && hasPresentData(survey, claimOf(object).name);
@@ -82,7 +82,8 @@ export async function restoreObjects(
   const first = await restoreEach(context, early, {
     ...options,
     all: objects,
-    holds: replacements.length > 0,
+    // A held claim is filled again by a repeated command, and so is not taken for present data.
+    holds: hasGroup || replacements.length > 0,
   });
   await replaceClaims(replacements, isDryRun, (name, outcome) =>
     terminal.out(`${shownClaim(name)} ${outcome}\n`),

@@ -4,7 +4,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { lockFor } from '../../actors/index.ts';
+import { PassThrough } from 'node:stream';
+import { withRestoration } from '../../cli/backups/restore-flags.ts';
+import { upCommand } from '../../cli/machines/commands/up.ts';
+import { parseArguments } from '../../cli/shell/arguments.ts';
+import type { Terminal } from '../../cli/shell/terminal.ts';
+import { lockFor, type HostOptions } from '../../actors/index.ts';
 import { clientOf } from '../../cli/machines/demo/demo-cluster.ts';
 import { readKubeconfig } from '../../cli/client/kubeconfig/kubeconfig.ts';
 import { as } from '../actors/api/api-fixture.ts';
@@ -33,6 +38,31 @@ describe('backups from the command line', () => {
     const environment = { SKEIN_BACKUP_PASSPHRASE: ran.out.trim() };
     const asked = await up({ environment }, '--restore=new.backup');
     assert.match(asked.err, /without a terminal: add --yes if the old machines are gone/);
+  });
+
+  it('make a restored cluster the replacement only by a flag, or by a second answer', async () => {
+    await api.skein(['backup', 'asked.backup', '--passphrase-file=passphrase']);
+    const replaces = async (flags: readonly string[], answers: string[]): Promise<unknown> => {
+      const input = new PassThrough();
+      const errStream = new PassThrough().on('data', () => input.write(`${answers.shift()}\n`));
+      const terminal = {
+        directory: api.directory,
+        environment: {},
+        interrupted: new AbortController().signal,
+        isInteractive: true,
+        err: () => undefined,
+        input,
+        errStream,
+      } as unknown as Terminal;
+      const words = ['--restore=asked.backup', '--passphrase-file=passphrase', ...flags];
+      const invocation = { args: parseArguments(upCommand, words), terminal };
+      const options = { dataDirectory: join(api.directory, 'none') } as HostOptions;
+      return (await withRestoration(invocation, options)).restore?.replacesOriginal;
+    };
+    assert.equal(await replaces([], ['yes', 'yes']), true);
+    assert.equal(await replaces([], ['yes', '']), false);
+    assert.equal(await replaces(['--yes'], []), false);
+    assert.equal(await replaces(['--yes', '--replaces-original'], []), true);
   });
 
   it('keep the earlier file if the new passphrase cannot be printed', async () => {

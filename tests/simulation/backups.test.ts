@@ -3,9 +3,14 @@
 import assert from 'node:assert/strict';
 import { inNameOf } from '../../actors/objects/store/object-store.ts';
 import type { BackupDestination } from '../../actors/zone/backup/backup-destination.ts';
-import { scheduleKey, scheduleRecord, SCHEDULES } from '../../actors/zone/backup/backup-schedule.ts';
+import {
+  scheduleKey,
+  scheduleRecord,
+  SCHEDULES,
+} from '../../actors/zone/backup/backup-schedule.ts';
 import { ok, wait } from '../../runtime/index.ts';
 import { createCluster, type Member } from './cluster.ts';
+import { lowerLevel, peersOf } from './owner/operations/lower-level.ts';
 import { runOnSite } from './owner/operations/site.ts';
 
 const PEERS = 3;
@@ -38,22 +43,25 @@ function periodOf(name: string): number {
 
 describe('the schedule of backups in a simulated zone', () => {
   it('gets its limit on the pause at the end of an upgrade, if an early release has set it', () =>
-    runOnSite(
-      { aws: 1 },
-      async ({ skein, world, member, home }) => {
-        const { store } = member('aws-p01').life!.peer!;
-        const lock = { publicKey: '', salt: '' };
-        const schedule = { to: home, everySeconds: 86_400, atSeconds: 0, keep: 1, volumes: true };
-        const set = scheduleRecord.put({ ...schedule, lock, setAtMs: 0 });
-        await store.transact({ compare: [], success: [set] }, administrator);
-        const pause = (): number | undefined => scheduleRecord.read(store.view)!.maxPauseSeconds;
-        await world.sleep(5);
-        assert.equal(pause(), undefined);
-        await skein('upgrade finish');
-        assert.ok(await world.waitFor(() => pause() === 5, 30));
-      },
-      { level: 5 },
-    ));
+    runOnSite({ aws: 1 }, async (site) => {
+      await lowerLevel(site, 5);
+      const { store } = peersOf(site)[0]!;
+      const lock = { publicKey: '', salt: '' };
+      const schedule = {
+        to: site.home,
+        everySeconds: 86_400,
+        atSeconds: 0,
+        keep: 1,
+        volumes: true,
+      };
+      const set = scheduleRecord.put({ ...schedule, lock, setAtMs: 0 });
+      await store.transact({ compare: [], success: [set] }, administrator);
+      const pause = (): number | undefined => scheduleRecord.read(store.view)!.maxPauseSeconds;
+      await site.world.sleep(5);
+      assert.equal(pause(), undefined);
+      await site.skein('upgrade finish');
+      assert.equal(pause(), 5);
+    }));
 
   it('gives each period one backup, whoever dies while making it', async () => {
     const bucket = new Set<string>();

@@ -152,6 +152,8 @@ export const backupRule: RecordRule = {
     const isSetting = behalf?.type === 'user' && behalf.action.resource === SCHEDULES;
     const isReport = behalf?.type === 'duty' && behalf.duty === BACKUP_DUTY && key === reportKey;
     const isMigration = behalf?.type === 'leader' && key === scheduleKey;
-    return isSetting || isReport || isMigration ? undefined : 'only administrators may set the backup schedule';
+    return isSetting || isReport || isMigration
+      ? undefined
+      : 'only administrators may set the backup schedule';
   },
 };

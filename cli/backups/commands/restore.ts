@@ -140,8 +140,6 @@ async function restore(invocation: Invocation): Promise<number | void> {
   const isNarrowed = args.text('namespace') !== undefined || targetArgs.length > 0;
   const changesExisting = args.isSet('overwrite') === true || args.isSet('replace') === true;
   const into = args.text('into');
-  if (args.isSet('partial') === true && !changesExisting)
-    throw wrongUsage('--partial needs --replace or --overwrite.');
   if (args.isSet('volumes') === true) {
     if (
       location === undefined ||

@@ -1,6 +1,7 @@
 // `restore --replace` for workloads with several claims. Every start of a container is checked for a mix of data.
 
 import assert from 'node:assert/strict';
+import { lowerLevel } from './lower-level.ts';
 import { runOnSite, type Site } from './site.ts';
 
 const PASSPHRASE = '--passphrase-file passphrase';
@@ -130,12 +131,14 @@ describe('restore --replace with several claims', () => {
         assert.match(await skeinFails(`${one} ${flag}`), /Add pvc\/wal to the command/);
     }));
 
-  it('holds a claim that it creates again until the others are switched', () =>
+  it('creates a deleted claim again only with the others, and holds it until they are switched', () =>
     runOnSite({ aws: 1 }, async (site) => {
       const { contents, mixes } = await deployAndBackUp(site, [DB]);
       await site.skein('scale deployment/db --replicas 0');
       await site.skein('delete pvc wal');
       await site.skein('scale deployment/db --replicas 1');
+      const plain = `restore one.backup pvc/wal ${PASSPHRASE}`;
+      assert.match(await site.skeinFails(plain), /Add pvc\/data --replace to the command/);
       await site.skein(RESTORE);
       assert.deepEqual({ contents: contents(), mixes }, { contents: [`${SAVED}`], mixes: [] });
     }));
@@ -151,15 +154,12 @@ describe('restore --replace with several claims', () => {
     }));
 
   it('takes the claims of only one machine while peers of 0.5.0 may carry it out', () =>
-    runOnSite(
-      { aws: 2 },
-      async (site) => {
-        const queue = { name: 'queue', node: 'aws-p02', claims: ['queue'] };
-        const { contents } = await deployAndBackUp(site, [DB, queue]);
-        assert.match(await site.skeinFails(RESTORE), /until skein upgrade finish/);
-        await site.skein(`restore one.backup pvc/data pvc/wal --replace ${PASSPHRASE}`);
-        assert.deepEqual(contents().toSorted(), [`${SAVED}`, `${SAVED},${UNSAVED}`]);
-      },
-      { level: 5 },
-    ));
+    runOnSite({ aws: 2 }, async (site) => {
+      const queue = { name: 'queue', node: 'aws-p02', claims: ['queue'] };
+      const { contents } = await deployAndBackUp(site, [DB, queue]);
+      await lowerLevel(site, 5);
+      assert.match(await site.skeinFails(RESTORE), /until skein upgrade finish/);
+      await site.skein(`restore one.backup pvc/data pvc/wal --replace ${PASSPHRASE}`);
+      assert.deepEqual(contents().toSorted(), [`${SAVED}`, `${SAVED},${UNSAVED}`]);
+    }));
 });
