@@ -128,7 +128,13 @@ export {
   isValidAlias,
   RESTART_WITH,
 } from './kinds/core/service-annotations.ts';
-export { COMPOSE_PROJECT_LABEL } from './kinds/pod/compose-pod.ts';
+export {
+  COMPOSE_PROJECT_LABEL,
+  COMPOSE_REVISION_LABEL,
+  writtenVolumes,
+} from './kinds/pod/compose-pod.ts';
+export { isKnownDatabase, startsDatabase } from './kinds/pod/known-databases.ts';
+export { isLoneWriter, WRITERS } from './kinds/apps/lone-writer.ts';
 export { parsePasswords, PASSWORD_RULE } from './objects/ingress/nginx/passwords.ts';
 export { HOST_DEVICES } from './kinds/pod/host-devices.ts';
 export { BUILT_IN_IMAGE } from './objects/images/built-in-image.ts';

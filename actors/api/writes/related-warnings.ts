@@ -8,6 +8,7 @@ import { matchesLabels, selectorOf, selectorOfLabels } from '../../kinds/values/
 import type { ObjectView } from '../../objects/objects.ts';
 import { exclusiveRuleOf } from '../../objects/replication/rollout-deadlock.ts';
 import { autoscalerOf } from './autoscaled-replicas.ts';
+import { isLoneWriter, loneWriterText } from '../../kinds/apps/lone-writer.ts';
 
 type Warnings = readonly string[];
 type Workload = Stored<'Deployment' | 'StatefulSet'>;
@@ -30,6 +31,16 @@ function autoscalerWarnings(
   return [
     `spec.replicas: this changes the number of pods from ${from} to ${to}, although the HorizontalPodAutoscaler ${autoscaler} manages it; remove the field from the manifest`,
   ];
+}
+
+function targetWarnings(
+  view: ObjectView,
+  { metadata, spec }: Stored<'HorizontalPodAutoscaler'>,
+): Warnings {
+  const { kind, name = '' } = spec?.scaleTargetRef ?? {};
+  const target = kind === 'Deployment' ? view.get(kind, metadata.namespace, name) : undefined;
+  if (target === undefined || !isLoneWriter(target)) return [];
+  return [`spec.scaleTargetRef: ${name} will not be scaled: ${loneWriterText(target)}`];
 }
 
 function rolloutWarnings(view: ObjectView, deployment: Stored<'Deployment'>): Warnings {
@@ -151,6 +162,8 @@ export function relatedWarnings(
       );
     case 'StatefulSet':
       return autoscalerWarnings(view, kind, next as Workload, old as Workload);
+    case 'HorizontalPodAutoscaler':
+      return targetWarnings(view, next as Stored<'HorizontalPodAutoscaler'>);
     case 'PodDisruptionBudget':
       return budgetWarnings(view, next as Stored<'PodDisruptionBudget'>);
     case 'Pod':

@@ -14,6 +14,7 @@ import {
 import { validateDeployment } from './deployment-validation.ts';
 import { setPodSpecDefaults } from '../pod/pod-spec-defaults.ts';
 import { validateSelectorUnchanged } from './workload-validation.ts';
+import { rememberSharing, validateLoneWriter, validateLoneWriterUpdate } from './lone-writer.ts';
 
 export const deploymentKind: KindDefinition<'Deployment'> = {
   names: {
@@ -57,8 +58,15 @@ export const deploymentKind: KindDefinition<'Deployment'> = {
     setDefaults: ({ spec }) => {
       if (spec !== undefined) setDefaults(spec);
     },
-    validate: validateDeployment,
-    validateUpdate: validateSelectorUnchanged,
+    validate: (deployment) => [
+      ...validateDeployment(deployment),
+      ...validateLoneWriter(deployment),
+    ],
+    validateUpdate: (next, old) => [
+      ...validateSelectorUnchanged(next, old),
+      ...validateLoneWriterUpdate(next, old),
+    ],
+    prepareUpdate: rememberSharing,
     hasStatus: true,
     countsGenerations: true,
     keptByStatus: ['labels'],

@@ -12,6 +12,7 @@ import {
 } from '../columns.ts';
 import { setPodSpecDefaults } from '../pod/pod-spec-defaults.ts';
 import { validateSelectorUnchanged, validateWorkload } from './workload-validation.ts';
+import { validateLoneWriter } from './lone-writer.ts';
 
 export const replicaSetKind: KindDefinition<'ReplicaSet'> = {
   names: {
@@ -43,7 +44,7 @@ export const replicaSetKind: KindDefinition<'ReplicaSet'> = {
       spec.replicas ??= 1;
       if (spec.template?.spec !== undefined) setPodSpecDefaults(spec.template.spec);
     },
-    validate: ({ spec }) => validateWorkload(spec, 'ReplicaSet'),
+    validate: (set) => [...validateWorkload(set.spec, 'ReplicaSet'), ...validateLoneWriter(set)],
     validateUpdate: validateSelectorUnchanged,
     hasStatus: true,
     countsGenerations: true,

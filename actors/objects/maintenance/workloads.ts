@@ -6,6 +6,7 @@ import { findCondition } from '../../kinds/meta/conditions.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { isPodLive, isPodReady, isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import { isSingleWriter } from '../../kinds/pod/single-writer.ts';
+import { recreatesPods } from '../../kinds/apps/lone-writer.ts';
 
 export interface Workload {
   readonly namespace: string;
@@ -46,14 +47,14 @@ const isShared = (claim: PersistentVolumeClaim | undefined): boolean =>
 
 /** Whether a second pod may run beside this one. */
 export function allowsSurge(
-  { spec }: Deployment,
+  deployment: Deployment,
   pod: Pod,
   claimNamed: (name: string) => PersistentVolumeClaim | undefined,
 ): boolean {
   const claims = (pod.spec?.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim ?? []);
   return (
-    spec?.strategy?.type !== 'Recreate' &&
-    !/^0%?$/.test(String(spec?.strategy?.rollingUpdate?.maxSurge)) &&
+    !recreatesPods(deployment) &&
+    !/^0%?$/.test(String(deployment.spec?.strategy?.rollingUpdate?.maxSurge)) &&
     !isSingleWriter(pod) &&
     claims.every(({ claimName }) => isShared(claimNamed(claimName)))
   );

@@ -9,7 +9,7 @@ export const RULE_NAMES: readonly string[] = `
   machine-lost machine-short margin members metrics missing-configuration no-address no-effect no-quorum no-room no-route nodes
   not-examined not-published open-files out-of-memory outdated-pods pod-failed pod-network pod-ways ports probe probe-failing protection quorum receivers
   recovery replica-stalled replication requests-failing requests-slow requests-stopped room route-down route-rejected runs-skipped safe-mode sandboxes scaled-to-zero
-  selector-mismatch service-down single-writers slow-writes stuck-terminating takeover test too-few-pods url-fails
+  selector-mismatch service-down shared-database single-writers slow-writes stuck-terminating takeover test too-few-pods url-fails
   url-path versions volumes watches webhooks wrong-port zone-unreachable zones
 `
   .trim()

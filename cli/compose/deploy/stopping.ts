@@ -1,5 +1,6 @@
 // Stops a service by scaling it to zero, and starts it again with as many replicas as it had. A job is suspended.
 
+import { isLoneWriter } from '../../../actors/index.ts';
 import type { KubeObject } from '../translate/context.ts';
 import type { ProjectObjects } from './project-objects.ts';
 
@@ -28,11 +29,13 @@ export async function stopService(objects: ProjectObjects, workload: KubeObject)
 }
 
 /** `replicas` is the number in the Compose file, if it has one. */
-export function startService(
+export async function startService(
   objects: ProjectObjects,
   workload: KubeObject,
   replicas?: unknown,
 ): Promise<void> {
   const before = Number(workload.metadata.annotations?.[STOPPED_REPLICAS]) || 1;
-  return scale(objects, workload, Number(replicas ?? before), null);
+  // The deployment may just have made the service a lone writer.
+  const current = (await objects.get(workload.kind, workload.metadata.name)) ?? workload;
+  await scale(objects, workload, Number(replicas ?? (isLoneWriter(current) ? 1 : before)), null);
 }

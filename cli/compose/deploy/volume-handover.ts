@@ -2,11 +2,12 @@
 // and when a service's new version is another object, which no controller orders after the old one.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { writtenVolumes } from '../../../actors/index.ts';
 import type { Application, AppService, KubeObject } from '../translate/context.ts';
 import { SERVICE_LABEL } from '../translate/names.ts';
 import { ONE_OFF } from '../translate/one-off.ts';
 import { idOf } from '../translate/translate.ts';
-import { templateOf, writesData, writtenVolumes } from '../translate/pod-template.ts';
+import { templateOf, writesData } from '../translate/pod-template.ts';
 import { hasFailed, isComplete, isOnLostMachine } from './progress.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { waitFor } from '../../client/waiting.ts';

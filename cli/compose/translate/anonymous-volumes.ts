@@ -10,6 +10,7 @@ import type { Mounted, ServiceContext } from './context.ts';
 import { deployedVolumeAt, deployedWorkloads } from './deployed.ts';
 import { containerPath, mountSetting, mountSettingOf } from './extension.ts';
 import { hashOf, objectName } from './names.ts';
+import { concurrencyOf } from './volume-sharing.ts';
 
 /** A claim would tie a stateless service to one machine, for files that no program expects to last. */
 const SCRATCH_PATH = /^\/(tmp|run|var\/(tmp|run|cache))(\/|$)/;
@@ -50,13 +51,6 @@ export function imageVolumes(
     .map((target) => ({ mount: { type: 'volume', target }, at }));
 }
 
-/** Why two containers of the service may run at once. */
-function concurrencyOf({ service: { deploy, scale } }: ServiceContext): string | undefined {
-  if (deploy?.mode === 'global') return 'it runs on every machine';
-  if ((deploy?.replicas ?? scale ?? 1) > 1) return 'it has several replicas';
-  return deploy?.update_config?.order === 'start-first' ? 'its order is start-first' : undefined;
-}
-
 export function anonymousMount(
   context: ServiceContext,
   { mount, at }: AnonymousVolume,
@@ -75,7 +69,7 @@ export function anonymousMount(
   if (setting === undefined && concurrency !== undefined) {
     context.warn(
       at,
-      `${volume}, whose files are lost whenever a container ends, because ${concurrency}. Name the volume to share it, or accept that with ${mountSetting(path, 'temporary')}`,
+      `${volume}, whose files are lost whenever a container ends, because ${concurrency.reason}. Name the volume to share it, or accept that with ${mountSetting(path, 'temporary')}`,
     );
     return temporary;
   }

@@ -2,12 +2,11 @@
 
 import { createHash } from 'node:crypto';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
-import { COMPOSE_PROJECT_LABEL } from '../../../actors/index.ts';
+import { COMPOSE_PROJECT_LABEL, COMPOSE_REVISION_LABEL } from '../../../actors/index.ts';
 
 export const PROJECT_LABEL: string = COMPOSE_PROJECT_LABEL;
 export const SERVICE_LABEL = 'skein.dev/compose-service';
-/** A hash of the pod template, which tells new pods from old ones. */
-export const REVISION_LABEL = 'skein.dev/compose-revision';
+export const REVISION_LABEL: string = COMPOSE_REVISION_LABEL;
 
 /** Marks what a deployment stores about the project itself: its images, its versions and its registry login. */
 export const RECORD_LABEL = 'skein.dev/compose-record';

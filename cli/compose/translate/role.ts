@@ -3,15 +3,12 @@
 // `restart: "no"` is Compose's default and does not say that a service ends, so it makes a task only of a service that
 // shows no sign of being a server. That is a guess, which `observations.ts` corrects.
 
+import { startsDatabase } from '../../../actors/index.ts';
 import type { ComposeService } from '../project.ts';
 import type { ServiceContext } from './context.ts';
 import { SERVICE_LABEL } from './names.ts';
 import { keepsRunning } from './observations.ts';
 import { hasCondition } from '../../client/common-fields.ts';
-
-/** A command that starts a well-known database or broker, directly or as the last step of a script. */
-const DATABASE_COMMAND =
-  /(^|\bexec |\bsh -\w*c |entrypoint\S* |(&&|;|\n)\s*)(\S*\/)?(postgres|mysqld|mariadbd|mongod|memcached|etcd|influxd|minio server|(redis|valkey|keydb|rabbitmq|nats|clickhouse)-server)( [^;&\n]*)?\s*$/;
 
 const declaresServer = ({ ports = [], expose = [], healthcheck }: ComposeService): boolean =>
   ports.length + expose.length > 0 || healthcheck !== undefined;
@@ -30,7 +27,7 @@ const awaitedConditions = ({ key, project }: ServiceContext): readonly string[] 
 
 function runsServerProgram({ key, service, images }: ServiceContext): boolean {
   const words = [...(service.entrypoint ?? []), ...(service.command ?? [])];
-  if (DATABASE_COMMAND.test(words.join(' '))) return true;
+  if (startsDatabase(words)) return true;
   const { exposesPorts = false, volumes = [] } = images.get(key) ?? {};
   // The entrypoints of servers pass a command that begins with a flag to their own program.
   if (words.length > 0) return words[0]!.startsWith('-') && (exposesPorts || volumes.length > 0);

@@ -17,6 +17,7 @@ import { replacesProxy } from './proxy/docker-clients.ts';
 import { isProxyLabel } from './proxy/handover.ts';
 import { isOneShot, isServer } from './role.ts';
 import { aliasesOf, fullHostName, generatedNames } from './services.ts';
+import { reportSharedDatabase, withWritersMark } from './volume-sharing.ts';
 
 /** Earlier revisions keep their images and uploads, for `skein rollout undo`. */
 const HISTORY_LIMIT = 3;
@@ -174,7 +175,8 @@ export interface PodParts {
 export function workloadsOf(context: ServiceContext, parts: PodParts): readonly KubeObject[] {
   const template = podTemplateOf(context, parts);
   if (context.service.triggers !== undefined) return cronJobsOf(context, template);
-  return [workloadOf(context, template, parts.claims)];
+  reportSharedDatabase(context, parts.spec);
+  return [withWritersMark(context, workloadOf(context, template, parts.claims))];
 }
 
 function podTemplateOf(context: ServiceContext, { spec, restartsWith }: PodParts): PodTemplateSpec {
@@ -248,6 +250,6 @@ function workloadOf(
     },
   ];
   const template = { metadata, spec: { ...spec, topologySpreadConstraints } };
-  // Without a number in the file, `skein scale` or an autoscaler may set one.
+  // Without a number in the file, `skein scale` or an autoscaler may set one, except for a lone writer.
   return { ...common, spec: compact({ replicas, ...rollout, strategy, template }) };
 }

@@ -26,6 +26,7 @@ import {
 import type { SpreadName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
 import { decideDistribution } from './replica-distribution.ts';
 import type { DistributionDecision, DistributionRequest } from './replica-distribution.ts';
+import { isLoneWriter } from '../../../kinds/apps/lone-writer.ts';
 
 type Records = Pick<StoreView, 'get' | 'range'>;
 type Claim = Stored<'PersistentVolumeClaim'>;
@@ -100,10 +101,16 @@ function settledPrimaryOf(view: ObjectView, records: Records, claim: Claim): str
   return isSettled ? zone : undefined;
 }
 
-/** The zones that a Deployment is pinned to by its claims; undefined if the Deployment mounts no claim. */
+/** Nothing fences an NFS export, so its lone writer changes its zone only while it is stopped. */
+const writesAloneToNfs = (deployment: Deployment): boolean =>
+  isLoneWriter(deployment) &&
+  deployment.spec!.replicas !== 0 &&
+  deployment.spec!.template.spec!.volumes!.some(({ nfs }) => nfs !== undefined);
+
+/** The zones that a Deployment is pinned to by its volumes; undefined if it may run in any. */
 export function pinOf(view: ObjectView, records: Records, deployment: Deployment): Pin | undefined {
   const names = templateClaims(deployment);
-  if (names.length === 0) return undefined;
+  if (names.length === 0 && !writesAloneToNfs(deployment)) return undefined;
   const shared = spreadName(deployment);
   const found = names.map((name) => view.get('PersistentVolumeClaim', shared.namespace, name));
   const claims = Object.fromEntries(

@@ -22,7 +22,8 @@ export function autoscalerProblems(
   const { message = '', reason, lastTransitionTime } = failed;
   const resource = /missing request for (\S+)/.exec(message)?.[1];
   const sinceMs = parseTimestamp(lastTransitionTime) ?? 0;
-  const isCertain = resource !== undefined || reason === 'FailedGetScale';
+  const isCertain =
+    resource !== undefined || reason === 'FailedGetScale' || reason === 'FailedLoneWriter';
   return [
     {
       rule: 'cannot-scale',

@@ -21,6 +21,7 @@ import { risk } from './risk.ts';
 import { templatesIn } from './service-symptoms.ts';
 import { createdMs, subjectOf, subjectText, type Observations, type Problem } from './symptom.ts';
 import { dataChangedMs } from '../../../kinds/meta/data-changes.ts';
+import { isComposeDatabase } from '../../../kinds/apps/lone-writer.ts';
 
 /** A budget or a network policy whose selector matches neither a pod nor a workload. */
 function selectorProblems(
@@ -204,6 +205,26 @@ function rivalProblems(owner: Subject, view: ObjectView): readonly Problem[] {
   ];
 }
 
+/** The API refuses this, but Skein stops no pod of a database that was scaled before it did so. */
+function sharedDatabaseProblems(owner: Subject, object: Stored<WorkloadKind>): readonly Problem[] {
+  if (owner.kind !== 'Deployment') return [];
+  const deployment = object as Stored<'Deployment'>;
+  const { replicas = 1 } = deployment.spec ?? {};
+  if (replicas <= 1 || !isComposeDatabase(deployment)) return [];
+  const text =
+    'Take a dump from each pod, remove `replicas` from the Compose file, and keep one pod';
+  return [
+    {
+      rule: 'shared-database',
+      impact: 'degraded',
+      title: `${subjectText(owner)} is a database with ${replicas} replicas on the same files`,
+      why: 'servers that share their files overwrite what the others have committed',
+      remedies: [runRemedy(text, owner.namespace, 'scale', targetOf(owner), '--replicas', '1')],
+      afterMs: 0,
+    },
+  ];
+}
+
 export function workloadIntentProblems(
   kind: WorkloadKind,
   object: Stored<WorkloadKind>,
@@ -213,6 +234,7 @@ export function workloadIntentProblems(
   const owner = subjectOf(kind, object);
   const pods = podsOf(kind, object, view);
   return [
+    ...sharedDatabaseProblems(owner, object),
     ...heldProblems(owner, object, pods),
     ...staleProblems(owner, pods, view),
     ...rivalProblems(owner, view),

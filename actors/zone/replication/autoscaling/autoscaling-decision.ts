@@ -11,7 +11,7 @@ import type {
 } from 'kubernetes-types/autoscaling/v2.d.ts';
 import { findCondition, withCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
-import type { Stored } from '../../../kinds/kinds.ts';
+import { isCustom, type Stored } from '../../../kinds/kinds.ts';
 import { formatSelector } from '../../../kinds/values/label-selectors.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { Note } from '../../duties/controller.ts';
@@ -20,6 +20,7 @@ import { readMetric, type NoReading, type Reading } from './metric-reading.ts';
 import type { Measured } from './remote-metrics.ts';
 import { resizeWrite, scaleTargetOf, type ScaleTarget } from './scale-target.ts';
 import { paceOf, remember, type ScalingHistory } from './scaling-behavior.ts';
+import { isLoneWriter, loneWriterText } from '../../../kinds/apps/lone-writer.ts';
 
 export interface ScalingFacts extends Measured {
   readonly view: ObjectView;
@@ -189,6 +190,15 @@ function outcomeFor(
     const message = 'scaling is disabled since the replica count of the target is zero';
     const disabled = condition('ScalingActive', false, 'ScalingDisabled', message);
     return { conditions: [GOT_SCALE, disabled] };
+  }
+  if (!isCustom(target.kind.id) && isLoneWriter(target.object)) {
+    const refused = condition(
+      'ScalingActive',
+      false,
+      'FailedLoneWriter',
+      loneWriterText(target.object),
+    );
+    return { conditions: [GOT_SCALE, refused] };
   }
   const outside = replicas > max ? ['above', 'Max', max] : ['below', 'Min', min];
   if (replicas <= max && replicas >= min) return byMetrics(facts, autoscaler, target, history);

@@ -2,6 +2,7 @@
 
 import { shareOf } from '../../../kinds/values/int-or-percent.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { recreatesPods } from '../../../kinds/apps/lone-writer.ts';
 
 /** All numbers are numbers of pods. */
 export interface Budget {
@@ -18,7 +19,7 @@ const QUARTER = '25%';
  */
 export function rolloutBudget(deployment: Stored<'Deployment'>): Budget {
   const desired = deployment.spec?.replicas ?? 1;
-  if (deployment.spec?.strategy?.type === 'Recreate') {
+  if (recreatesPods(deployment)) {
     return { desired, maxSurge: 0, maxUnavailable: desired };
   }
   const rolling = deployment.spec?.strategy?.rollingUpdate;

@@ -34,6 +34,7 @@ import { rollingStep, type NextSizes, type SetSize } from './rolling-update.ts';
 import { partOf, spreadName, watchDistribution, type ZonePart } from './spread-deployment.ts';
 import { templateHash } from './template-hash.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { recreatesPods } from '../../../kinds/apps/lone-writer.ts';
 
 const DEFAULT_HISTORY_LIMIT = 10;
 
@@ -90,7 +91,7 @@ function nextSizes(rollout: Rollout): NextSizes {
   const scaled = rescaled(rollout);
   if (scaled !== undefined) return scaled;
   if (deployment.spec?.paused === true) return new Map();
-  if (deployment.spec?.strategy?.type === 'Recreate') return recreated(rollout);
+  if (recreatesPods(deployment)) return recreated(rollout);
   return current === undefined ? new Map() : rollingStep(budget, sizeOf(current), old.map(sizeOf));
 }
 
@@ -101,7 +102,7 @@ function nextSizes(rollout: Rollout): NextSizes {
 function createCurrent(rollout: Rollout): Stored<'ReplicaSet'> | 'name-taken' | undefined {
   const { deployment, budget, old, moment, view } = rollout;
   const template = deployment.spec?.template;
-  const isRecreate = deployment.spec?.strategy?.type === 'Recreate';
+  const isRecreate = recreatesPods(deployment);
   if (template === undefined || deployment.spec?.paused === true) return undefined;
   if (isRecreate && (hasOldPods(rollout) || old.some(({ spec }) => (spec?.replicas ?? 1) > 0))) {
     return undefined;

@@ -7,18 +7,18 @@ import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import type { Budget } from './budget.ts';
 import { HASH_LABEL, sameTemplate } from './template-hash.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import { MAX_REPLICAS } from '../../../kinds/apps/lone-writer.ts';
 
 export const REVISION = 'deployment.kubernetes.io/revision';
 const REVISION_HISTORY = 'deployment.kubernetes.io/revision-history';
 const DESIRED = 'deployment.kubernetes.io/desired-replicas';
-const REPLICAS_ANNOTATION = 'deployment.kubernetes.io/max-replicas';
 /** Annotations of a Deployment that are not copied to its ReplicaSets. */
 const NOT_COPIED = new Set([
   'kubectl.kubernetes.io/last-applied-configuration',
   REVISION,
   REVISION_HISTORY,
   DESIRED,
-  REPLICAS_ANNOTATION,
+  MAX_REPLICAS,
 ]);
 
 type Annotations = Readonly<Record<string, string>>;
@@ -59,7 +59,7 @@ export function sizeAnnotations(known: Annotations | undefined, budget: Budget):
   return {
     ...known,
     [DESIRED]: String(budget.desired),
-    [REPLICAS_ANNOTATION]: String(budget.desired + budget.maxSurge),
+    [MAX_REPLICAS]: String(budget.desired + budget.maxSurge),
   };
 }
 

@@ -41,6 +41,8 @@ import { podsNote } from '../pod-events.ts';
 import { deletionOrder } from './deletion-order.ts';
 import { asReplacements, redundantPods, unpairPods } from './replacements.ts';
 import { hasCreationFailure, podAvailability, replicaSetStatus } from './replica-set-status.ts';
+import { podLimitOf, type PodLimit } from './lone-writer-limit.ts';
+import { recreatesPods } from '../../../kinds/apps/lone-writer.ts';
 
 /** The most pods that one transaction creates or deletes; the rest follows with the next one. */
 export const BURST_LIMIT = 100;
@@ -99,7 +101,8 @@ function newPod({ kind, set }: Read, moment: Moment): Stored<'Pod'> {
 function isAwaitedForRecreate(view: ObjectView, set: ReplicaSet, pod: Pod): boolean {
   const deployment = view.getByUid('Deployment', controllerOf(set)?.uid ?? '');
   return (
-    deployment?.spec?.strategy?.type === 'Recreate' &&
+    deployment !== undefined &&
+    recreatesPods(deployment) &&
     !isPodTerminal(pod) &&
     isNodeReady(view.get('Node', '', pod.spec?.nodeName ?? '') ?? {})
   );
@@ -158,7 +161,7 @@ function scale(
   view: ObjectView,
   found: Read,
   live: readonly Pod[],
-  held: number,
+  { held, limit }: { readonly held: number; readonly limit: PodLimit },
   moment: Moment,
 ): Scaling {
   const { kind, set } = found;
@@ -170,10 +173,14 @@ function scale(
   const settled = missing >= 0 ? settlePairs(view, found, live, moment) : undefined;
   if (settled !== undefined) return settled;
   if (missing > 0) {
-    const allowance = Math.min(Math.max(0, missing - held), burstSize(set, BURST_LIMIT, moment));
+    const allowance = Math.min(
+      Math.max(0, missing - held),
+      limit.allowance,
+      burstSize(set, BURST_LIMIT, moment),
+    );
     const fresh = Array.from({ length: allowance }, () => newPod(found, moment));
     const wanted = asReplacements(fresh, superseded, active);
-    const { pods: created, writes, refusal } = createPods(view, wanted, moment);
+    const { pods: created, writes, refusal = limit.refusal } = createPods(view, wanted, moment);
     const notes = [
       ...podsNote(kind, set, 'SuccessfulCreate', 'Created', created),
       ...(refusal === undefined ? [] : [failure(found, refusal)]),
@@ -233,9 +240,10 @@ export function reconcileReplicas(
     (pod) => !isSingleWriter(pod) && isAwaitedForRecreate(view, set, pod),
   );
   const lingering = terminating.filter(isSingleWriter).length + awaited.length;
+  const limit = podLimitOf(view, set);
   const scaling: Scaling = isEnding
     ? { pods: owned.filter((pod) => !isSuperseded(pod)), writes: [], notes: [] }
-    : scale(view, found, owned, lingering + backoffs.length, moment);
+    : scale(view, found, owned, { held: lingering + backoffs.length, limit }, moment);
   const status = replicaSetStatus(set, scaling.pods, scaling.refusal, moment.nowMs);
   const writes = [...scaling.writes];
   if (!sameJson(status, set.status)) {
@@ -246,7 +254,7 @@ export function reconcileReplicas(
     .map((pod) => podAvailability(pod, minReadySeconds, moment.nowMs).inMs)
     .filter((inMs) => inMs !== undefined);
   waits.push(...backoffs);
-  if (awaited.length > 0) waits.push(NODE_CHECK_INTERVAL_MS);
+  if (awaited.length > 0 || limit.awaitsOthers) waits.push(NODE_CHECK_INTERVAL_MS);
   if (scaling.refusal !== undefined) waits.push(RETRY_MS);
   const requeueAfterMs = waits.length === 0 ? undefined : Math.min(...waits);
   return { writes, requeueAfterMs, notes: scaling.notes };

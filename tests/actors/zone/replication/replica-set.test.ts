@@ -131,6 +131,51 @@ describe('replication/replica-set', () => {
     assert.deepEqual(owners('stray'), []);
   });
 
+  describe('of a lone writer', () => {
+    const labels = {
+      app: 'web',
+      'skein.dev/compose-project': 'shop',
+      'skein.dev/compose-revision': '1',
+    };
+
+    /** The number of live pods after a set with three replicas was stored beside these pods, without validation. */
+    async function livePodsWith(pods: readonly Pod[]): Promise<number> {
+      const set = testSet(3);
+      set.spec!.template = {
+        metadata: { labels },
+        spec: {
+          containers: [
+            { name: 'db', image: 'postgres', volumeMounts: [{ name: 'data', mountPath: '/data' }] },
+          ],
+          volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }],
+        },
+      };
+      const objects = createObjects(createMemoryStore());
+      await objects.write([{ type: 'create', kind: 'ReplicaSet', object: set }]);
+      for (const pod of pods) {
+        const object = { ...pod, metadata: { ...pod.metadata, labels } };
+        await objects.write([{ type: 'create', kind: 'Pod', object }]);
+      }
+      await converge(objects);
+      return objects.view.list('Pod', 'default').filter(isPodActive).length;
+    }
+
+    it('creates one pod, however many it asks for', async () => {
+      assert.equal(await livePodsWith([]), 1);
+      assert.equal(await livePodsWith([testPod('failed', { phase: 'Failed', owned: false })]), 1);
+    });
+
+    it('creates none beside the pod of another set', async () => {
+      const other = testPod('other');
+      other.metadata!.ownerReferences = [{ ...OWNER, name: 'old', uid: 'set-0' }];
+      assert.equal(await livePodsWith([other]), 1);
+    });
+
+    it('stops none that run already', async () => {
+      assert.equal(await livePodsWith([testPod('a'), testPod('b')]), 2);
+    });
+  });
+
   it('makes no pods that it would not select', async () => {
     const objects = createObjects(createMemoryStore());
     const set = testSet(3);

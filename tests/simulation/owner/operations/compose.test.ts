@@ -39,6 +39,41 @@ describe('a Compose project on simulated machines', () => {
       },
     ));
 
+  it('runs its database once, whoever scales it', () =>
+    runOnSite({ aws: 1 }, async ({ skein, skeinFails, write, database, world }) => {
+      await skein('deploy');
+      await database.expectWriting();
+      const ofDatabase = '-l skein.dev/compose-service=db -o name';
+      const pod = await skein(`get pods ${ofDatabase}`);
+      const set = (await skein(`get replicasets ${ofDatabase}`)).trim();
+      for (const line of [
+        'scale deployment/db --replicas 2',
+        'patch deployment db -p {"spec":{"replicas":2}}',
+        `scale ${set} --replicas 2`,
+      ])
+        assert.match(await skeinFails(line), /only writer of data/);
+
+      const scaleTargetRef = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'db' };
+      const spec = { scaleTargetRef, minReplicas: 2, maxReplicas: 3 };
+      const kind = 'HorizontalPodAutoscaler';
+      write(
+        'hpa.json',
+        JSON.stringify({ apiVersion: 'autoscaling/v2', kind, metadata: { name: 'db' }, spec }),
+      );
+      assert.match(await skein('apply -f hpa.json'), /db will not be scaled/);
+      await world.sleep(60);
+      assert.match(await skein('get deployment db'), /^db +1\/1/m);
+      assert.match(await skein('describe hpa db'), /FailedLoneWriter/);
+      assert.equal(await skein(`get pods ${ofDatabase}`), pod);
+
+      // The ReplicaSet now creates a pod for the one that has left it, unless it counts that one.
+      await skein(`label ${pod.trim()} pod-template-hash-`);
+      await world.sleep(30);
+      assert.equal(await skein(`get pods ${ofDatabase}`), pod);
+      await skein(`delete ${pod.trim()}`);
+      await database.expectWriting();
+    }));
+
   it('is deployed, changed, rolled back, stopped and removed, and its database keeps every write', () =>
     runOnSite({ aws: 2 }, async ({ skein, skeinFails, write, database }) => {
       assert.match(await skein('compose config'), /registry.test\/db:1/);
