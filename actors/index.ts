@@ -134,6 +134,7 @@ export {
   writtenVolumes,
 } from './kinds/pod/compose-pod.ts';
 export { isKnownDatabase, startsDatabase } from './kinds/pod/known-databases.ts';
+export { canonicalJson } from './kinds/values/canonical-json.ts';
 export { isLoneWriter, WRITERS } from './kinds/apps/lone-writer.ts';
 export { parsePasswords, PASSWORD_RULE } from './objects/ingress/nginx/passwords.ts';
 export { HOST_DEVICES } from './kinds/pod/host-devices.ts';

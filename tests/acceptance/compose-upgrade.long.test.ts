@@ -1,4 +1,4 @@
-// A Compose project of release 0.4.0 keeps its pods, its data and its routes, and exposes nothing new.
+// A Compose project of release 0.5.0 keeps its pods, its data and its routes, and exposes nothing new.
 
 import assert from 'node:assert/strict';
 import { currentArchive, releasedArchive } from '../e2e/released-build.ts';
@@ -37,10 +37,10 @@ const PROJECT = `services:
 volumes: { data: {} }
 `;
 
-describe('a Compose project that release 0.4.0 has deployed', function () {
+describe('a Compose project that release 0.5.0 has deployed', function () {
   const site = useSite(this, MACHINES, {
     hasSsh: true,
-    moreFiles: async () => [await releasedArchive('0.4.0')],
+    moreFiles: async () => [await releasedArchive('0.5.0')],
   });
   this.bail(true);
   const run = (script: string): Promise<string> => runOnLaptop(site(), `cd shop; ${script}`);
@@ -63,12 +63,12 @@ describe('a Compose project that release 0.4.0 has deployed', function () {
     const install = (name: string, flags: string): Promise<string> =>
       site()
         .machine(name)
-        .run(`tar -xzf skein-0.4.0-*.tar.gz --strip-components=1; ./skein install ${flags}`);
+        .run(`tar -xzf skein-0.5.0-*.tar.gz --strip-components=1; ./skein install ${flags}`);
     await install('m2', /\.\/skein install (.*)/.exec(await install('m1', ''))![1]!);
     const invitation = await site().machine('m1').run('skein user invite dev --role admin');
     await prepareLaptop(site());
     writeOnLaptop(site(), { 'shop/compose.yaml': PROJECT, 'shop/www/index.html': 'shop' });
-    await run(`mkdir ../old; tar -xzf ${await releasedArchive('0.4.0')} --strip-components=1 -C ../old
+    await run(`mkdir ../old; tar -xzf ${await releasedArchive('0.5.0')} --strip-components=1 -C ../old
       ../old/skein login '${/^https:\S+$/m.exec(invitation)![0]}'
       ../old/skein deploy`);
     await expectDataAndRoutes();
@@ -76,29 +76,38 @@ describe('a Compose project that release 0.4.0 has deployed', function () {
   });
 
   it('keeps its containers when this release deploys it to the old machines', async () => {
-    await run('skein deploy');
+    assert.match(await run('skein deploy'), /^no changes$/m);
     assert.equal(await containers(), released);
     await expectDataAndRoutes();
   });
 
   it('keeps them through the upgrade, and through the next deployment', async () => {
-    await run(`skein upgrade apply ${await currentArchive()}; skein upgrade finish; skein deploy`);
+    await run(`skein upgrade apply ${await currentArchive()}; skein upgrade finish`);
+    assert.match(await run('skein deploy'), /^no changes$/m);
     assert.equal(await containers(), released);
     await expectDataAndRoutes();
-    assert.match(await run('skein deploy'), /^no changes$/m);
   });
 
-  it("gets Docker's surroundings with a change, and can go back", async () => {
+  it('runs its database once', async () => {
+    assert.match(
+      await run('skein scale deployment/db -n shop --replicas 2 2>&1 || true'),
+      /only writer of data/,
+    );
+    assert.equal(await containers(), released);
+  });
+
+  it('is changed, and can go back', async () => {
     await run('RELEASE=2 skein deploy');
-    assert.match(await run('skein compose exec -T db nslookup -type=a web. 127.0.0.11'), /^Name:/m);
+    assert.match(await run('skein compose exec -T db env'), /RELEASE=2/);
     await expectDataAndRoutes();
     await run('skein compose rollback');
     assert.doesNotMatch(await run('skein compose exec -T db env'), /RELEASE|KUBERNETES/);
     await expectDataAndRoutes();
   });
 
-  it('can still be deployed by the command line of 0.4.0', async () => {
-    await run('../old/skein deploy');
+  it('can still be deployed by the command line of 0.5.0', async () => {
+    await run('RELEASE=3 ../old/skein deploy');
+    assert.match(await run('RELEASE=3 skein deploy'), /^no changes$/m);
     await expectDataAndRoutes();
   });
 });

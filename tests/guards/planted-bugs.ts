@@ -188,6 +188,10 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   "a container with the files of an image's `VOLUME` is replaced": [
     ['cli/compose/translate/anonymous-volumes', "update === 'incidental'", 'false', 'cli/compose/anonymous-volumes'],
   ],
+  'a finished Compose task runs again': [
+    ['cli/compose/deploy/doubtful-restarts', 'restarts.length === 0', 'true', 'cli/compose/service-inputs'],
+    ['cli/compose/translate/translate', 'one.input === input', 'false', 'cli/compose/service-inputs'],
+  ],
   'a Compose project is stopped from another folder': [
     ['cli/compose/deploy/checks', 'others.length === 0', 'true', 'cli/compose/versions'],
   ],

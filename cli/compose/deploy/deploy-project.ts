@@ -30,6 +30,8 @@ import type { Terminal } from '../../shell/terminal.ts';
 import { checked, clusterTranslator, draftOf, translatorFor } from './translation.ts';
 import type { Session } from '../../client/session.ts';
 import { finishProtection, prepareProtection } from './protection.ts';
+import { confirmRestarts, doubtfulRestarts, restartText } from './doubtful-restarts.ts';
+import { describeStep, summaryOf } from './plan.ts';
 
 export interface DeployOptions extends PullOptions, Pick<ImageOptions, 'prefersBuild'> {
   /** The keys of the services that the user has named. A one-shot service among them runs again. */
@@ -49,7 +51,7 @@ export interface DeployResult {
   /** The number in `compose history`. */
   readonly version: number | undefined;
   readonly commit: string | undefined;
-  /** The lines of the plan. */
+  /** The steps of the plan. */
   readonly changes: readonly string[];
   readonly services: readonly ServiceResult[];
   /** By service: how its new version was checked. */
@@ -124,7 +126,10 @@ export async function previewDeployment(
   const { project, images } = await recordedImages(objects, options.project, options.prefersBuild);
   const translate = await clusterTranslator({ objects, terminal }, project, recreatedBy(options));
   const app = checked(terminal, translate({ project, images }));
-  const { plan } = await showPlan(objects, app, planRequestOf(options, app), terminal);
+  const request = planRequestOf(options, app);
+  const { plan, reruns } = await showPlan(objects, app, request, terminal);
+  for (const restart of doubtfulRestarts(app, { ...request, plan, reruns }))
+    terminal.err(`Warning: ${restartText(restart)}\n`);
   await warnOfErasure({ ...objects, terminal }, claimsAmong(objects, plan.obsolete));
   for (const { service, path, claim, former } of replacedVolumes(app, plan))
     terminal.err(
@@ -141,16 +146,6 @@ export async function previewDeployment(
       `A dry run pulls nothing, so it does not know the digest and the volumes of the image of: ${unknown.join(', ')}.\n`,
     );
 }
-
-/** The services' lines of a plan as one line. */
-const summaryOf = (plan: string): string =>
-  plan
-    .trim()
-    .replaceAll(/ +/g, ' ')
-    .replaceAll(/; .*/g, '')
-    .split('\n')
-    .filter((line) => !/^(copy|upload|mount|omit|\w+ volume) /.test(line))
-    .join('; ');
 
 export async function deployProject(
   session: Session,
@@ -178,16 +173,13 @@ export async function deployProject(
     const app = checked(terminal, translate(resolved));
     await spreadProject({ objects, terminal }, app);
     await prepareProtection({ objects, terminal }, app);
-    const { plan, reruns, text } = await showPlan(
-      objects,
-      app,
-      planRequestOf(options, app),
-      terminal,
-    );
+    const request = planRequestOf(options, app);
+    const { plan, reruns, steps } = await showPlan(objects, app, request, terminal);
     const { directory } = project;
     if (!options.removesOrphans) await confirmRemoval(plan, app, { origin, directory }, terminal);
     if (!options.allowsEmptyVolumes)
       await confirmEmptyVolumes(replacedVolumes(app, plan), terminal);
+    await confirmRestarts(doubtfulRestarts(app, { ...request, plan, reruns }), terminal);
     await confirmErasure({ ...objects, terminal }, claimsAmong(objects, plan.obsolete));
     const rollout = { objects, app, plan, reruns, terminal, timeoutMs };
     // A deployment from another folder that fails has replaced nothing, so a second attempt is checked again.
@@ -197,20 +189,19 @@ export async function deployProject(
       app.services.map(({ key }) => key),
     );
     const checks = await carryOut(rollout, await readKnownImages(objects), {
-      summary: summaryOf(text),
+      summary: summaryOf(steps),
       commit,
     });
     setOrigin(directory);
     const services = await printSummary(rollout);
     await finishProtection(session, { objects, terminal }, app, timeoutMs);
     const version = (await readVersions(objects)).at(-1)?.number;
-    const changes = text.split('\n').flatMap((line) => line.replace(/ +/, ' ') || []);
     return {
       project: app.project,
       namespace: app.namespace,
       version,
       commit,
-      changes,
+      changes: steps.map(describeStep),
       services,
       checks,
       warnings: app.warnings,

@@ -9,7 +9,15 @@ import type { Application } from '../translate/context.ts';
 import { checkHosts, checkRestrictions } from './checks.ts';
 import { checkExternals } from './external-check.ts';
 import type { KnownImages } from './known-images.ts';
-import { claimText, isChanged, planDeployment, planText, type Plan } from './plan.ts';
+import {
+  claimText,
+  isChanged,
+  planDeployment,
+  planSteps,
+  planText,
+  type Plan,
+  type PlanStep,
+} from './plan.ts';
 import { checkPorts } from './port-check.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { removeObsolete } from './removal.ts';
@@ -20,6 +28,7 @@ import { recordVersion, type VersionOrigin } from './versions.ts';
 import { warnOfSwitchedVolumes } from './volume-changes.ts';
 import { manifestsOf, objectsOfService } from '../translate/translate.ts';
 import { readClusterRoutes } from './cluster-routes.ts';
+import { recordInputs } from './service-inputs.ts';
 
 /** A user whose role is bound in the namespace may not read the Namespace itself. */
 export const hasNamespace = (objects: ProjectObjects): Promise<boolean> =>
@@ -44,7 +53,7 @@ export interface PlanRequest {
 export interface ShownPlan {
   readonly plan: Plan;
   readonly reruns: ReadonlySet<string>;
-  readonly text: string;
+  readonly steps: readonly PlanStep[];
 }
 
 /** Plans the deployment, prints the plan, and throws if a host or a port is taken, or something external is missing. */
@@ -62,8 +71,8 @@ export async function showPlan(
     readClusterRoutes(objects, app),
   ]);
   const reruns = rerunServices(app, plan, await objects.list<Pod>('Pod'), forced);
-  const text = planText(plan, app, reruns);
-  terminal.out(text || 'no changes\n');
+  const steps = planSteps(plan, app, reruns);
+  terminal.out(planText(steps) || 'no changes\n');
   for (const claim of plan.retainedClaims)
     terminal.err(
       `The file no longer has ${claimText(claim)}. It stays until you deploy with --delete-volumes.\n`,
@@ -73,7 +82,7 @@ export async function showPlan(
   checkHosts(routes, app);
   checkPorts(routes, app, plan);
   await checkExternals(objects, app, plan);
-  return { plan, reruns, text };
+  return { plan, reruns, steps };
 }
 
 /**
@@ -100,10 +109,15 @@ export async function carryOut(
   await confirmUnchanged(rollout);
   const checks = await rollOut(rollout);
   objects.prefetch();
-  // A quota may allow no further ConfigMap.
+  // A quota may allow no further ConfigMap or Secret.
   await recordVersion(objects, app, images, origin).catch((error: unknown) => {
     terminal.err(
       `Warning: this version is missing from \`skein compose history\`: ${asFailure(error).message}\n`,
+    );
+  });
+  await recordInputs(objects, app.services).catch((error: unknown) => {
+    terminal.err(
+      `Warning: the next release of Skein may restart these services, because their inputs were not recorded: ${asFailure(error).message}\n`,
     );
   });
   const remaining = [...app.services.map(({ name }) => name), ...app.inactiveServices];

@@ -47,10 +47,8 @@ export async function inspectPod(
     return { type: 'resolved', image: { ...identity, ...declaredBy(config), architectures } };
   } catch (error) {
     const { status, message } = asFailure(error);
-    if (status?.code === 404)
-      return { type: 'unknown', why: `${message}. If a peer runs 0.3.0, see \`skein upgrade\`.` };
-    // A role of one's own, or an engine other than containerd.
-    if ([400, 403].includes(status?.code ?? 0)) return { type: 'unknown', why: message };
+    // A role of one's own, an engine other than containerd, or a pod that has just gone.
+    if ([400, 403, 404].includes(status?.code ?? 0)) return { type: 'unknown', why: message };
     throw error;
   }
 }

@@ -190,7 +190,7 @@ async function resolve(resolution: Resolution, wanted: Wanted): Promise<Inspecti
   const running = known === undefined && !isDue ? runningPod(wanted) : undefined;
   if (running !== undefined) {
     const found = await inspectPod(resolution.objects, running, source);
-    if (found.type === 'resolved') return { ...found, image: { ...found.image, isAdopted: true } };
+    if (found.type === 'resolved') return found;
     // Just after `down`, the pod may have gone meanwhile.
     if ((await resolution.objects.get('Pod', running.metadata!.name!)) !== undefined) return found;
   }

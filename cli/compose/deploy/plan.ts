@@ -30,6 +30,35 @@ export interface Plan {
   readonly retainedClaims: readonly KubeObject[];
 }
 
+/** One line of the printed plan. */
+export interface PlanStep {
+  readonly action:
+    | 'create'
+    | 'update'
+    | 'delete'
+    | 'copy'
+    | 'upload'
+    | 'mount'
+    | 'run'
+    | 'restart'
+    | 'start'
+    | 'stop'
+    | 'remove'
+    | 'omit';
+  readonly target: 'service' | 'volume' | 'files';
+  /** The name of the target, and what changes. */
+  readonly text: string;
+  /** What that does to the running pods. */
+  readonly effect?: string;
+}
+
+const stepOn =
+  (target: PlanStep['target']) =>
+  (action: PlanStep['action'], text: string): PlanStep => ({ action, target, text });
+const serviceStep = stepOn('service');
+const volumeStep = stepOn('volume');
+const filesStep = stepOn('files');
+
 export const serviceNameOf = ({ metadata }: KubeObject): string =>
   metadata.labels?.[SERVICE_LABEL] ?? '';
 export const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
@@ -135,7 +164,7 @@ const ASPECTS: Readonly<Record<string, string>> = {
   NetworkPolicy: 'networks',
 };
 
-function updateText(plan: Plan, service: AppService, gone: readonly KubeObject[]): string {
+function updateStep(plan: Plan, service: AppService, gone: readonly KubeObject[]): PlanStep {
   const { workload } = service;
   const before = plan.live.get(idOf(workload));
   const applied = before && lastAppliedOf(before);
@@ -156,9 +185,10 @@ function updateText(plan: Plan, service: AppService, gone: readonly KubeObject[]
     ...others.flatMap(({ kind }) => ASPECTS[kind] ?? []),
   ]);
   const { type } = workload.spec?.strategy ?? {};
-  const text = [...aspects].join(', ') || 'settings';
-  if (isReplaced && type === 'Recreate') return `${text}; it stops before the new version starts`;
-  return isUnexplained ? `${text}; it restarts` : text;
+  const step = serviceStep('update', `${service.key}: ${[...aspects].join(', ') || 'settings'}`);
+  if (isReplaced && type === 'Recreate')
+    return { ...step, effect: 'it stops before the new version starts' };
+  return isUnexplained ? { ...step, effect: 'it restarts' } : step;
 }
 
 export const claimText = ({ metadata, spec }: KubeObject): string =>
@@ -191,31 +221,30 @@ export function removedServices({ obsolete }: Plan, { services }: Application): 
 }
 
 /** How the files of bind mounts reach the cluster, as far as this deployment changes that. */
-function bindRows(plan: Plan, { folders = [], services }: Application): readonly string[][] {
+function bindSteps(plan: Plan, { folders = [], services }: Application): readonly PlanStep[] {
   const copies = folders
     .filter(({ exists, claim }) => exists && isCopyDue(plan.live.get(idOf(claim))))
-    .map(({ shown, claim }) => [
-      'copy',
-      `${shown} into volume ${claim.metadata.name}: data, copied only this once`,
-    ]);
+    .map(({ shown, claim }) =>
+      filesStep('copy', `${shown} into volume ${claim.metadata.name}: data, copied only this once`),
+    );
   const others = services.flatMap(({ key, workload, binds }) =>
     binds
       .filter(({ upload = idOf(workload) }) => plan.outcomes.get(upload) !== 'unchanged')
       .map(({ path, machine }) =>
         machine === undefined
-          ? ['upload', `${path} for ${key}: configuration, updated by each deployment`]
-          : ['mount', `${path} for ${key}: stays on ${machine}`],
+          ? filesStep('upload', `${path} for ${key}: configuration, updated by each deployment`)
+          : filesStep('mount', `${path} for ${key}: stays on ${machine}`),
       ),
   );
   return [...copies, ...others];
 }
 
-/** One line for each volume and service that changes. Empty if nothing does. */
-export function planText(
+/** One step for each volume and service that changes. Empty if nothing does. */
+export function planSteps(
   plan: Plan,
   app: Application,
   reruns: ReadonlySet<string> = new Set(),
-): string {
+): readonly PlanStep[] {
   const known = knownServices(plan);
   // Earlier revisions still need their uploads, which are removed in passing.
   const obsolete = plan.obsolete.filter((object) => !isUpload(object));
@@ -223,44 +252,55 @@ export function planText(
     .filter((claim) => isChanged(plan, claim))
     .map((claim) =>
       plan.live.has(idOf(claim))
-        ? ['update', claimText(claim)]
-        : ['create', `${claimText(claim)}${originText(plan, app, claim)}`],
+        ? volumeStep('update', claimText(claim))
+        : volumeStep('create', `${claimText(claim)}${originText(plan, app, claim)}`),
     );
   const services = app.services.flatMap((service) => {
     const { key, name, workload } = service;
     const gone = obsolete.filter((object) => serviceNameOf(object) === name);
     if (gone.length === 0 && !objectsOfService(service).some((object) => isChanged(plan, object))) {
-      if (reruns.has(name)) return [[workload.kind === 'Job' ? 'run' : 'restart', key]];
-      return isStopped(plan.live.get(idOf(workload))) ? [['start', key]] : [];
+      if (reruns.has(name)) return serviceStep(workload.kind === 'Job' ? 'run' : 'restart', key);
+      return isStopped(plan.live.get(idOf(workload))) ? serviceStep('start', key) : [];
     }
-    if (workload.kind === 'Job' && isChanged(plan, workload)) return [['run', key]];
-    return [
-      known.has(name) ? ['update', `${key}: ${updateText(plan, service, gone)}`] : ['create', key],
-    ];
+    if (workload.kind === 'Job' && isChanged(plan, workload)) return serviceStep('run', key);
+    return known.has(name) ? updateStep(plan, service, gone) : serviceStep('create', key);
   });
-  const removed = removedServices(plan, app).map((name) => ['remove', name]);
+  const removed = removedServices(plan, app).map((name) => serviceStep('remove', name));
   const deleted = obsolete
     .filter(isClaim)
-    .map((claim) => ['delete', `${claimText(claim)}, with its data`]);
-  const stopped = handoversOf(plan.live, app).map(({ from, to }) => [
-    'stop',
-    `${serviceNameOf(from)}: before ${to.key} takes over its volume`,
-  ]);
+    .map((claim) => volumeStep('delete', `${claimText(claim)}, with its data`));
+  const stopped = handoversOf(plan.live, app).map(({ from, to }) =>
+    serviceStep('stop', `${serviceNameOf(from)}: before ${to.key} takes over its volume`),
+  );
   const superseded = app.services
     .filter((service) => predecessorsOf(plan.live, service).length > 0)
-    .map(({ key }) => ['stop', `${key}: before its new version starts`]);
-  const rows = [
+    .map(({ key }) => serviceStep('stop', `${key}: before its new version starts`));
+  const steps = [
     ...volumes,
-    ...bindRows(plan, app),
+    ...bindSteps(plan, app),
     ...stopped,
     ...superseded,
     ...services,
     ...removed,
     ...deleted,
   ];
-  const leftOut = Object.entries(app.leftOut ?? {}).map(([key, reason]) => [
-    'omit',
-    `${key}: ${reason}`,
-  ]);
-  return formatTable(rows.length === 0 ? [] : [...leftOut, ...rows]);
+  const leftOut = Object.entries(app.leftOut ?? {}).map(([key, reason]) =>
+    serviceStep('omit', `${key}: ${reason}`),
+  );
+  return steps.length === 0 ? [] : [...leftOut, ...steps];
 }
+
+const detailOf = ({ text, effect }: PlanStep): string =>
+  effect === undefined ? text : `${text}; ${effect}`;
+
+export const planText = (steps: readonly PlanStep[]): string =>
+  formatTable(steps.map((step) => [step.action, detailOf(step)]));
+
+export const describeStep = (step: PlanStep): string => `${step.action} ${detailOf(step)}`;
+
+/** What happens to the services, in one line. */
+export const summaryOf = (steps: readonly PlanStep[]): string =>
+  steps
+    .filter(({ target, action }) => target === 'service' && action !== 'omit')
+    .map(({ action, text }) => `${action} ${text}`)
+    .join('; ');

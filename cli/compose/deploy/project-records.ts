@@ -1,10 +1,16 @@
-// Stores what deployments remember about a project, as JSON in ConfigMaps: its resolved images and its versions.
+// Stores what deployments remember about a project, as JSON: its resolved images, its versions, and the hashes of its inputs.
 
 import type { KubeObject } from '../translate/context.ts';
 import { objectName, RECORD_LABEL, selectorOf } from '../translate/names.ts';
 import type { ProjectObjects } from './project-objects.ts';
 
-type RecordType = 'images' | 'version' | 'registry-login';
+type RecordType = 'images' | 'version' | 'inputs' | 'registry-login';
+
+/** Users who may only view a namespace can read its ConfigMaps. */
+const kindOf = (type: string | undefined): string =>
+  type === 'inputs' || type === 'registry-login' ? 'Secret' : 'ConfigMap';
+
+const encodingOf = (kind: string): BufferEncoding => (kind === 'Secret' ? 'base64' : 'utf8');
 
 export const recordMetadata = (
   { project, namespace }: ProjectObjects,
@@ -16,9 +22,10 @@ export const recordMetadata = (
   labels: { ...selectorOf(project), [RECORD_LABEL]: type },
 });
 
-function parseRecord({ data }: KubeObject): readonly unknown[] {
+function parseRecord({ kind, data }: KubeObject): readonly unknown[] {
   try {
-    return [JSON.parse((data as { readonly record: string }).record)];
+    const { record } = data as { readonly record: string };
+    return [JSON.parse(Buffer.from(record, encodingOf(kind)).toString())];
   } catch {
     // Somebody has edited it. The next deployment stores it again.
     return [];
@@ -29,7 +36,7 @@ export const readRecords = async <T>(
   objects: ProjectObjects,
   type: RecordType,
 ): Promise<readonly T[]> =>
-  (await objects.list('ConfigMap', { [RECORD_LABEL]: type })).flatMap(parseRecord) as T[];
+  (await objects.list(kindOf(type), { [RECORD_LABEL]: type })).flatMap(parseRecord) as T[];
 
 /** Not applied, because the record of an apply would double the size. The caller holds the project's lock. */
 export async function writeRecord(
@@ -37,9 +44,10 @@ export async function writeRecord(
   metadata: KubeObject['metadata'],
   value: unknown,
 ): Promise<void> {
-  const data = { record: JSON.stringify(value) };
-  const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
-  const found = await objects.get('ConfigMap', metadata.name);
+  const kind = kindOf(metadata.labels![RECORD_LABEL]);
+  const data = { record: Buffer.from(JSON.stringify(value)).toString(encodingOf(kind)) };
+  const object = { apiVersion: 'v1', kind, metadata, data };
+  const found = await objects.get(kind, metadata.name);
   if (found === undefined) return objects.create(object);
   if (JSON.stringify(found['data']) !== JSON.stringify(data)) await objects.patch(object, { data });
 }
@@ -49,8 +57,7 @@ export async function removeRecords(
   types: readonly RecordType[],
 ): Promise<void> {
   for (const type of types) {
-    const kind = type === 'registry-login' ? 'Secret' : 'ConfigMap';
-    for (const object of await objects.list(kind, { [RECORD_LABEL]: type }))
+    for (const object of await objects.list(kindOf(type), { [RECORD_LABEL]: type }))
       await objects.remove(object);
   }
 }

@@ -5,7 +5,7 @@
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { isPodCompleted } from '../../../actors/index.ts';
 import { hasCondition } from '../../client/common-fields.ts';
-import { isForbidden, isNotFound } from '../../shell/failure.ts';
+import { isForbidden } from '../../shell/failure.ts';
 import type { AppService, KubeObject } from '../translate/context.ts';
 import { REVISION_LABEL, SERVICE_LABEL } from '../translate/names.ts';
 import { revisionOf, writesData } from '../translate/pod-template.ts';
@@ -191,8 +191,6 @@ async function startCounting(
   } catch (error) {
     if (isForbidden(error))
       return 'its responses were not compared, because you may not get responsereports';
-    if (isNotFound(error))
-      return 'its responses were not compared, because this peer runs an earlier release';
   }
   return counts;
 }

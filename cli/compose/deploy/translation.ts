@@ -11,12 +11,13 @@ import { isIsolated, podRangesIn } from '../translate/networks.ts';
 import type { ProjectContext } from './project-objects.ts';
 import { refused, unlessUnavailable } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
+import { readRecordedServices } from './service-inputs.ts';
 
 export const translatorFor =
   (
     namespace: string,
     deployed: readonly KubeObject[] = [],
-    more: Pick<TranslationInput, 'recreated' | 'podRanges'> = {},
+    more: Pick<TranslationInput, 'recorded' | 'recreated' | 'podRanges'> = {},
   ): Translate =>
   ({ project, images }) =>
     translateProject({ ...more, project, images, deployed, namespace, readPath: readLocalContent });
@@ -27,8 +28,9 @@ export async function clusterTranslator(
   { model }: ComposeProject,
   recreated?: readonly string[],
 ): Promise<Translate> {
-  const [deployed, network] = await Promise.all([
+  const [deployed, recorded, network] = await Promise.all([
     objects.owned(),
+    readRecordedServices(objects),
     isIsolated(model) ? unlessUnavailable(objects.api.networks.get(ZONE_SETTINGS)) : undefined,
   ]);
   // The role `edit` may not read the ranges.
@@ -37,7 +39,7 @@ export async function clusterTranslator(
     terminal.err(
       "Warning: x-skein.isolate keeps other projects out, but lets this one connect to them: you may not read the cluster's address ranges. One deployment by an administrator corrects that.\n",
     );
-  return translatorFor(objects.namespace, deployed, { recreated, podRanges });
+  return translatorFor(objects.namespace, deployed, { recorded, recreated, podRanges });
 }
 
 /** Prints the warnings, and throws if a key cannot be honoured. */

@@ -41,6 +41,7 @@ async function removeProject(
   for (const pod of await objects.list('Pod', { [ONE_OFF]: 'true' })) await objects.remove(pod);
   await removeRecords(objects, [
     'version',
+    'inputs',
     'registry-login',
     ...(keepsImages ? [] : (['images'] as const)),
   ]);

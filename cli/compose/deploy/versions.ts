@@ -55,8 +55,13 @@ export const imagesOf = ({ services }: Version): ReadonlyMap<string, string> =>
     services.map(({ key, workload }) => [key, templateOf(workload).spec!.containers[0]!.image!]),
   );
 
-/** Without the guess too, which changes with what the service does. */
-const withoutContent = ({ guess: _guess, ...service }: AppService): AppService => ({
+/** Without the hash of the input too, which is as confidential, and without what holds for one deployment only. */
+const withoutContent = ({
+  input: _input,
+  guess: _guess,
+  doubt: _doubt,
+  ...service
+}: AppService): AppService => ({
   ...service,
   prerequisites: service.prerequisites.map((object) => {
     const { apiVersion, kind, metadata } = object;

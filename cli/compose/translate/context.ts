@@ -39,6 +39,15 @@ export type LocalContent =
   | { readonly type: 'special' | 'too-large'; readonly isFolder?: true }
   | { readonly type: 'unreadable'; readonly reason: string; readonly isFolder?: true };
 
+/** What an earlier deployment has made of an input. */
+export interface RecordedService {
+  /** The hash of the input. */
+  readonly input: string;
+  readonly workload: KubeObject;
+  /** The CronJobs of a job's further schedules. */
+  readonly further: readonly KubeObject[];
+}
+
 export interface TranslationInput {
   readonly project: ComposeProject;
   readonly namespace: string;
@@ -47,7 +56,9 @@ export interface TranslationInput {
   readonly readPath: (path: string) => LocalContent;
   /** The project's objects in the cluster. Without them, the translation is that of a first deployment. */
   readonly deployed?: readonly KubeObject[];
-  /** The keys of the services that restart even if they are unchanged. */
+  /** Newest first. */
+  readonly recorded?: readonly RecordedService[];
+  /** The keys of the services that are translated again, and restart, even if their input is unchanged. */
   readonly recreated?: readonly string[] | undefined;
   /** The cluster's ranges of pod addresses, if they are known. */
   readonly podRanges?: readonly string[] | undefined;
@@ -72,8 +83,6 @@ export interface ServiceContext extends TranslationInput, Reporter {
   readonly routes: readonly Route[];
   /** The deployment replaces the service's pods anyway. */
   readonly isChanged?: boolean;
-  /** Leaves out what later releases add to the pods of this one. */
-  readonly asInRelease?: '0.3.0' | '0.4.0';
 }
 
 export interface ClaimMount {
@@ -153,6 +162,10 @@ export interface AppService {
   /** What the deployment waits for although the file does not promise it: that the service ends, or opens its port. */
   readonly guess?: 'ends' | 'listens' | undefined;
   readonly update?: UpdatePolicy | undefined;
+  /** The hash of its input, which only those may see who may read Secrets. A rollback has none. */
+  readonly input?: string;
+  /** Set if it gets new pods, although the file may be as it was: the deployed workload has no hash of its input. */
+  readonly doubt?: { readonly mayHaveAnonymousFiles: boolean } | undefined;
 }
 
 export interface Application {

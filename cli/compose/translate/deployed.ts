@@ -2,10 +2,10 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Container, Volume } from 'kubernetes-types/core/v1.d.ts';
-import type { KubeObject, ServiceContext } from './context.ts';
+import type { KubeObject, RecordedService, ServiceContext } from './context.ts';
 import { containerPath } from './extension.ts';
 import { SERVICE_LABEL } from './names.ts';
-import { templateOf } from './pod-template.ts';
+import { revisionOf, templateOf } from './pod-template.ts';
 
 export const deployedWorkloads = ({ deployed = [], name }: ServiceContext): readonly KubeObject[] =>
   deployed.filter(
@@ -13,6 +13,22 @@ export const deployedWorkloads = ({ deployed = [], name }: ServiceContext): read
       ['Deployment', 'DaemonSet', 'Job', 'CronJob'].includes(kind) &&
       metadata.labels?.[SERVICE_LABEL] === name,
   );
+
+/** The recorded translations of the service whose pods the cluster still has. Newest first. */
+export function runningRecords(context: ServiceContext): readonly RecordedService[] {
+  const isRunning = ({ workload }: RecordedService): boolean =>
+    deployedWorkloads(context).some(
+      (one) =>
+        one.kind === workload.kind &&
+        one.metadata.name === workload.metadata.name &&
+        revisionOf(one) === revisionOf(workload),
+    );
+  return context.recorded?.filter(isRunning) ?? [];
+}
+
+/** Whether the workload refers to this upload or claim. Their names end in hashes, so they occur nowhere by chance. */
+export const refersTo = (workload: KubeObject, { metadata }: KubeObject): boolean =>
+  JSON.stringify(templateOf(workload)).includes(JSON.stringify(metadata.name));
 
 /** Whether the deployed service has the image, the command and the environment of this container. */
 export function runsSameProgram(context: ServiceContext, wanted: Container): boolean {

@@ -52,13 +52,12 @@ interface Health {
 
 /** Of several published ports any may be unused, such as one for HTTPS or a debugger, so none decides. */
 function isPortPublished(context: ServiceContext): boolean {
-  const { service, extension, asInRelease } = context;
+  const { service, extension } = context;
   const tcp = (service.ports ?? []).filter(({ protocol }) => protocol === 'tcp');
   const count = new Set(tcp.map(({ target }) => target)).size;
   if (count === 0 || extension.port !== undefined) return count > 0;
   // A program may listen on its own loopback address for a port that only the Docker host was to reach.
-  const isPublic =
-    asInRelease !== undefined || publishedPorts(context).some((port) => tcp.includes(port));
+  const isPublic = publishedPorts(context).some((port) => tcp.includes(port));
   return count === 1 && isPublic && !hasClosedPort(context);
 }
 

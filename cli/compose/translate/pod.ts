@@ -70,14 +70,13 @@ function nodeRequirements(context: ServiceContext): NodeSelectorRequirement[] {
 }
 
 /** `hostname` takes only one label of a name. */
-function hostNameOf({ service, asInRelease, warn }: ServiceContext): Partial<PodSpec> {
+function hostNameOf({ service, warn }: ServiceContext): Partial<PodSpec> {
   const { hostname: given, domainname, network_mode: mode } = service;
   if (domainname && !given) warn(['domainname'], 'has no effect without `hostname`');
   if (!given) return {};
   const hostname = objectName(given.split('.')[0]!);
   const whole = given.toLowerCase();
-  const isWhole =
-    whole !== hostname && SUBDOMAIN.test(whole) && mode !== 'host' && asInRelease === undefined;
+  const isWhole = whole !== hostname && SUBDOMAIN.test(whole) && mode !== 'host';
   if (mode === 'host')
     warn(['hostname'], "has no effect: in the host's network, the service has the machine's name");
   else if (!SUBDOMAIN.test(whole))
@@ -147,7 +146,7 @@ export function podSettingsOf(context: ServiceContext): Partial<PodSpec> {
   const matchExpressions = nodeRequirements(context);
   const required = { nodeSelectorTerms: [{ matchExpressions }] };
   const sysctls = {
-    ...(!hostNetwork && context.asInRelease !== '0.3.0' && DEFAULT_SYSCTLS),
+    ...(!hostNetwork && DEFAULT_SYSCTLS),
     ...service.sysctls,
   };
   const { stop_grace_period: grace } = service;

@@ -20,7 +20,7 @@ const neverRestarts = ({ restart, deploy }: ComposeService): boolean =>
   restart === 'no' || deploy?.restart_policy?.condition === 'none';
 
 /** The conditions with which other services wait for this one. */
-const awaitedConditions = ({ key, project }: ServiceContext): readonly string[] =>
+export const awaitedConditions = ({ key, project }: ServiceContext): readonly string[] =>
   Object.values(project.model.services).flatMap(
     ({ depends_on }) => depends_on?.[key]?.condition ?? [],
   );
@@ -40,7 +40,7 @@ const looksLikeDatabase = ({ service }: ServiceContext): boolean =>
   (service.volumes ?? []).some(({ read_only }) => read_only !== true);
 
 /** A file that gives `restart: "no"` to all its services, servers included, marks no task with it. */
-function isProjectPolicy({ project }: ServiceContext): boolean {
+export function isProjectPolicy({ project }: ServiceContext): boolean {
   const services = Object.values(project.model.services);
   return services.every(neverRestarts) && services.some(declaresServer);
 }

@@ -9,8 +9,6 @@ export interface ServiceImage {
   readonly name: string;
   /** The digest of a loaded image. Its name cannot have it, because loading the name again discards that digest. */
   readonly loadedDigest?: string;
-  /** The digest is the one that the service ran before its tag was first resolved. */
-  readonly isAdopted?: true;
   /** The cluster could not read the image, so its VOLUMEs and its users are unknown. */
   readonly isUnexamined?: true;
   /** From the Dockerfile's HEALTHCHECK. */

@@ -22,13 +22,7 @@ export const fullHostName = ({ hostname, domainname }: ComposeService): readonly
   hostname && domainname ? [`${hostname}.${domainname}`.toLowerCase()] : [];
 
 /** The other names that Compose gives a service, in lower case. */
-export function aliasesOf({
-  key,
-  name,
-  service,
-  project,
-  asInRelease,
-}: ServiceContext): readonly string[] {
+export function aliasesOf({ key, name, service, project }: ServiceContext): readonly string[] {
   const { services } = project.model;
   const linked = Object.values(services)
     .flatMap(({ links = [] }) => links.map((link) => link.split(':')))
@@ -38,7 +32,7 @@ export function aliasesOf({
     key,
     service.container_name ?? key,
     service.hostname ?? key,
-    ...(asInRelease === undefined ? fullHostName(service) : []),
+    ...fullHostName(service),
     ...declared,
     ...linked,
   ];

@@ -1,7 +1,6 @@
 // Translates a Compose project into Kubernetes objects. Pure.
 
 import type { Container, PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import { hasCondition } from '../../client/common-fields.ts';
 import type { ComposeModel, KeyPath } from '../project.ts';
 import type { Update } from './anonymous-volumes.ts';
 import { claimNameOf, namedClaimOf } from './claims.ts';
@@ -12,12 +11,13 @@ import type {
   DataFolder,
   Dependency,
   KubeObject,
+  RecordedService,
   Reporter,
   ServiceContext,
   TranslationInput,
 } from './context.ts';
 import { dataFoldersOf } from './data-folders.ts';
-import { deployedWorkloads, runsSameProgram } from './deployed.ts';
+import { deployedWorkloads, refersTo, runningRecords, runsSameProgram } from './deployed.ts';
 import { EXTENSION, extensionOf } from './extension.ts';
 import { hasHealthcheck, healthOf } from './health.ts';
 import { mountsOf, type Mounts } from './mounts.ts';
@@ -28,6 +28,7 @@ import { httpRoutesOf } from './http-routes.ts';
 import { withoutDockerClients } from './proxy/docker-clients.ts';
 import { handOver } from './proxy/handover.ts';
 import type { Handover } from './route.ts';
+import { inputHashOf } from './service-input.ts';
 import { aliasesOf, internalServices, publishingOf } from './services.ts';
 import { reportUnsupportedKeys } from './supported-keys.ts';
 import { isGuessedTask, isOneShot } from './role.ts';
@@ -110,28 +111,11 @@ function ownAliases(context: ServiceContext, owners: Map<string, string>): reado
   });
 }
 
-/** The service as 0.3.0 saw it, unless it has got another image since then. */
-function asIn030(context: ServiceContext): ServiceContext | undefined {
-  const { key, service, images } = context;
-  const { isAdopted, isUnexamined, volumes = [] } = images.get(key) ?? {};
-  if (service.build !== undefined || !images.has(key) || isUnexamined)
-    return { ...context, asInRelease: '0.3.0' };
-  const unresolved = new Map([...images, [key, { name: service.image!, volumes }]]);
-  return isAdopted && { ...context, images: unresolved, asInRelease: '0.3.0' };
-}
-
 const silenced = (context: ServiceContext): ServiceContext => ({
   ...context,
   warn: () => undefined,
   error: () => undefined,
 });
-
-const isDown = (workload: KubeObject): boolean =>
-  workload.kind === 'Job'
-    ? hasCondition(workload, 'Failed')
-    : workload.kind !== 'CronJob' &&
-      workload.spec?.replicas !== 0 &&
-      !(workload.status?.availableReplicas ?? workload.status?.numberAvailable);
 
 function guessOf(context: ServiceContext): AppService['guess'] {
   if (isOneShot(context)) return isGuessedTask(context) ? 'ends' : undefined;
@@ -142,51 +126,85 @@ interface Workload {
   readonly workload: KubeObject;
   /** The CronJobs of a job's further schedules. */
   readonly further: readonly KubeObject[];
+  readonly container: Container;
+  /** The ConfigMaps and Secrets of its pods. */
+  readonly uploads: readonly KubeObject[];
   readonly mounts: Mounts;
 }
 
-/**
- * The files of an anonymous volume without a claim are lost when the pod is replaced. So a deployed service gets new
- * claims only with an update that the user wants.
- */
-function workloadWithMounts(
+interface Surroundings {
+  readonly folders: readonly DataFolder[];
+  /** The dependencies with `restart: true`. */
+  readonly restartsWith: readonly AppService[];
+}
+
+function translateWorkload(
   context: ServiceContext,
-  container: Container,
-  restartsWith: readonly string[],
-  folders: readonly DataFolder[],
+  { folders, restartsWith }: Surroundings,
+  update: Update,
 ): Workload {
-  const build = (own: ServiceContext, update: Update, process: Container = container): Workload => {
-    const mounts = mountsOf(own, { folders, update });
-    const { volumes, volumeMounts } = mounts;
+  const { container, objects } = containerOf(context);
+  const mounts = mountsOf(context, { folders, update });
+  const { volumes, volumeMounts } = mounts;
+  const containers = [
+    compact<Container>({ ...container, volumeMounts, ...healthOf(context).probes }),
+  ];
+  const [workload, ...further] = workloadsOf(context, {
+    spec: compact<PodSpec>({ containers, volumes, ...podSettingsOf(context) }),
     // Two versions must not write to the same files, wherever those are.
-    const claims = [...mounts.claims, ...mounts.external];
-    const containers = [compact<Container>({ ...process, volumeMounts, ...healthOf(own).probes })];
-    const spec = compact<PodSpec>({ containers, volumes, ...podSettingsOf(own) });
-    const [workload, ...further] = workloadsOf(own, { spec, claims, restartsWith });
-    return { mounts, workload: workload!, further };
+    claims: [...mounts.claims, ...mounts.external],
+    restartsWith: restartsWith.map((other) => revisionOf(other.workload)),
+  });
+  return {
+    workload: workload!,
+    further,
+    container,
+    uploads: [...objects, ...mounts.uploads],
+    mounts,
   };
-  const deployed = deployedWorkloads(context).map(revisionOf);
-  const silent = silenced(context);
-  const unchanged = build(silent, 'none');
-  if (deployed.includes(revisionOf(unchanged.workload))) return build(context, 'none');
-  // A task of 0.4.0 does not run again, and a working service does not restart, for what this release adds to a pod.
-  const asIn040 = build({ ...silent, asInRelease: '0.4.0' }, 'none');
-  const running = deployedWorkloads(context).find(
-    (one) => revisionOf(one) === revisionOf(asIn040.workload),
+}
+
+/** The recorded workload, without the objects that only the present translation would give it. */
+function withRecorded(translated: Workload, { workload, further }: RecordedService): Workload {
+  const { container, mounts } = translated;
+  const isUsed = (object: KubeObject): boolean => refersTo(workload, object);
+  const uploads = translated.uploads.filter(isUsed);
+  const binds = mounts.binds.filter(
+    ({ upload }) => upload === undefined || uploads.some((object) => idOf(object) === upload),
   );
-  const losesAnonymousFiles =
-    build(silent, 'wanted').mounts.anonymousClaims.length > unchanged.mounts.anonymousClaims.length;
-  const mayReplace =
-    context.recreated?.includes(context.key) === true || (running !== undefined && isDown(running));
-  if (running !== undefined && (losesAnonymousFiles || !mayReplace))
-    return build({ ...context, asInRelease: '0.4.0' }, 'none');
-  // What a later release adds to a pod is no reason to replace one that has such files, or may have them.
-  const losesFiles = context.images.get(context.key)?.isUnexamined === true || losesAnonymousFiles;
-  const released = losesFiles ? asIn030(silent) : undefined;
-  const process = released && containerOf(released).container;
-  if (released && deployed.includes(revisionOf(build(released, 'none', process).workload)))
-    return build({ ...released, warn: context.warn, error: context.error }, 'none', process);
-  return build(context, runsSameProgram(context, container) ? 'incidental' : 'wanted');
+  const anonymousClaims = mounts.anonymousClaims.filter(isUsed);
+  return { workload, further, container, uploads, mounts: { ...mounts, binds, anonymousClaims } };
+}
+
+interface Decision extends Workload, Pick<AppService, 'doubt'> {
+  readonly context: ServiceContext;
+}
+
+/**
+ * A service keeps its recorded workload while its input is the same, and else its pods if the translation gives the same
+ * ones. The files of an anonymous volume without a claim are lost with the pod, so a deployed service gets new claims only
+ * with an update that the user wants.
+ */
+function decideWorkload(given: ServiceContext, around: Surroundings, input: string): Decision {
+  const isRecreated = given.recreated?.includes(given.key) === true;
+  const records = runningRecords(given);
+  const recorded = records.find((one) => one.input === input);
+  if (recorded !== undefined && !isRecreated)
+    return { ...withRecorded(translateWorkload(given, around, 'none'), recorded), context: given };
+  const asIs = translateWorkload(silenced(given), around, 'none');
+  const deployed = deployedWorkloads(given);
+  const isChanged = !deployed.map(revisionOf).includes(revisionOf(asIs.workload));
+  const context = { ...given, isChanged };
+  if (!isChanged && !isRecreated) return { ...translateWorkload(context, around, 'none'), context };
+  if (!runsSameProgram(context, asIs.container))
+    return { ...translateWorkload(context, around, 'wanted'), context };
+  const hasSameFiles = asIs.uploads.every((upload) =>
+    deployed.some((one) => refersTo(one, upload)),
+  );
+  const mayBeUnchanged = records.length === 0 && hasSameFiles && !isRecreated;
+  const mayHaveAnonymousFiles = context.images.get(context.key)?.isUnexamined === true;
+  const doubt = mayBeUnchanged ? { mayHaveAnonymousFiles } : undefined;
+  return { ...translateWorkload(context, around, 'incidental'), context, doubt };
 }
 
 function servicesOf(
@@ -198,21 +216,19 @@ function servicesOf(
   for (const given of contexts.values()) {
     const { key, name, service } = given;
     const restartsWith = Object.entries(service.depends_on ?? {})
-      .filter(([other, { restart }]) => restart === true && done.has(other))
-      .map(([other]) => revisionOf(done.get(other)!.workload));
-    const silent = silenced(given);
-    const asIs = workloadWithMounts(silent, containerOf(silent).container, restartsWith, folders);
-    const isChanged = !deployedWorkloads(given).map(revisionOf).includes(revisionOf(asIs.workload));
-    const context = { ...given, isChanged };
-    const { container, objects } = containerOf(context);
-    const { readyTimeoutMs } = healthOf(context);
-    const { workload, further, mounts } = workloadWithMounts(
-      context,
-      container,
-      restartsWith,
+      .filter(([, { restart }]) => restart === true)
+      .flatMap(([other]) => done.get(other) ?? []);
+    const input = inputHashOf(
+      given,
       folders,
+      restartsWith.map((other) => other.input!),
     );
-    const { uploads, claims, anonymousClaims, binds } = mounts;
+    const { context, workload, further, container, uploads, mounts, doubt } = decideWorkload(
+      given,
+      { folders, restartsWith },
+      input,
+    );
+    const { claims, anonymousClaims, binds } = mounts;
     const names =
       isOneShot(context) && !container.ports
         ? []
@@ -222,20 +238,18 @@ function servicesOf(
       key,
       name,
       workload,
-      prerequisites: [
-        ...distinct([...objects, ...uploads, ...http.uploads]),
-        ...names,
-        ...policyOf(context),
-      ],
+      prerequisites: [...distinct([...uploads, ...http.uploads]), ...names, ...policyOf(context)],
       routes: [...http.ingresses, ...publishingOf(context), ...further],
       claims,
       anonymousClaims,
       binds,
       machine: context.extension.machine,
       dependencies: dependenciesOf(context, contexts),
-      readyTimeoutMs,
+      readyTimeoutMs: healthOf(context).readyTimeoutMs,
       guess: guessOf(context),
       update: updatePolicyOf(context),
+      input,
+      doubt,
     });
   }
   return [...done.values()];

@@ -42,8 +42,7 @@ function upload(
     return {
       key: /^\w[-\w.]{0,200}$/.test(path) ? path : `-${index}-${objectName(basename(path))}`,
       path,
-      mode:
-        mode ?? (isExecutable ? EXECUTABLE : READABLE) | (context.asInRelease ? 0 : OWNER_WRITES),
+      mode: mode ?? (isExecutable ? EXECUTABLE : READABLE) | OWNER_WRITES,
       field: isText || kind === 'Secret' ? 'data' : 'binaryData',
       value: Buffer.from(bytes).toString(isText ? 'utf8' : 'base64'),
     };
@@ -78,7 +77,7 @@ export function uploadedMount(
   target: string,
 ): Mounted {
   const { type, files, emptyFolders = [] } = content;
-  const folder = type === 'directory' && context.asInRelease === undefined ? FOLDER : '';
+  const folder = type === 'directory' ? FOLDER : '';
   const subPath = type === 'file' ? files[0]!.path : folder || undefined;
   return {
     ...upload(context, files.some(isConfidential) ? 'Secret' : 'ConfigMap', files, { folder }),
@@ -132,7 +131,7 @@ export function fileMount(
     return undefined;
   }
   // Docker mounts the file with its own mode. A private one would be unreadable here for any user but root.
-  const isProgram = mode === undefined && file.isExecutable && context.asInRelease === undefined;
+  const isProgram = mode === undefined && file.isExecutable;
   if (mode === undefined && file.isPrivate === true && isPrivateKey(file.bytes))
     context.warn(
       at,

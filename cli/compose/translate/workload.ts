@@ -32,9 +32,8 @@ const ANNOTATION_KEY = /^([a-z\d]([-a-z\d.]*[a-z\d])?\/)?[a-z\d]([-\w.]{0,61}[a-
  * one may not, since it would replace a working server.
  */
 function mayEndAtStart(context: ServiceContext): boolean {
-  const { service, extension, routes, asInRelease } = context;
-  if ((service.healthcheck ?? extension.host ?? routes[0] ?? asInRelease) !== undefined)
-    return false;
+  const { service, extension, routes } = context;
+  if ((service.healthcheck ?? extension.host ?? routes[0]) !== undefined) return false;
   return deployedWorkloads(context).every((workload) => {
     const hasServed = (workload.status?.readyReplicas ?? workload.status?.numberReady ?? 0) > 0;
     return (
@@ -57,15 +56,15 @@ function completionOf(context: ServiceContext): string | undefined {
 
 /** What a long-running service needs beyond Kubernetes' rules, to behave as it does under Docker. */
 function behaviourOf(context: ServiceContext): Record<string, string> {
-  const { name, service, asInRelease } = context;
+  const { name, service } = context;
   const [short = '', domain] = service.hostname?.toLowerCase().split('.') ?? [];
   const names = [
     // `hostname -f` prints the first name.
-    ...(asInRelease === undefined ? fullHostName(service) : []),
+    ...fullHostName(service),
     name,
     ...aliasesOf(context),
-    ...(domain !== undefined && asInRelease === undefined ? [short] : []),
-    ...(asInRelease === undefined ? generatedNames(context) : []),
+    ...(domain === undefined ? [] : [short]),
+    ...generatedNames(context),
   ];
   // A name with `dnsrr` is used to find the other replicas.
   const isOwnName = service.deploy?.endpoint_mode !== 'dnsrr' && service.network_mode !== 'host';
@@ -186,7 +185,7 @@ function podTemplateOf(context: ServiceContext, { spec, restartsWith }: PodParts
   const annotations = {
     ...annotationsOf(context, service.labels, ['labels']),
     ...annotationsOf(context, service.annotations, ['annotations']),
-    ...(!isOneShot(context) && context.asInRelease !== '0.3.0' && behaviourOf(context)),
+    ...(!isOneShot(context) && behaviourOf(context)),
     ...deviceAnnotations(context),
     ...backupHook(context),
     ...(loadedDigest !== undefined && { 'skein.dev/compose-image-digest': loadedDigest }),

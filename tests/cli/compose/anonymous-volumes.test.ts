@@ -2,11 +2,10 @@
 
 import assert from 'node:assert/strict';
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
-import type { ServiceImage } from '../../../cli/compose/translate/service-image.ts';
-import type { Application, KubeObject } from '../../../cli/compose/translate/context.ts';
+import type { Application } from '../../../cli/compose/translate/context.ts';
 import { oneOffPod } from '../../../cli/compose/translate/one-off.ts';
 import { manifestsOf } from '../../../cli/compose/translate/translate.ts';
-import { revisionOf, templateOf } from '../../../cli/compose/translate/pod-template.ts';
+import { templateOf } from '../../../cli/compose/translate/pod-template.ts';
 import { translate } from './translation.ts';
 
 /** The service `db` with these keys, whose image declares these volumes, after `before` was deployed. */
@@ -86,30 +85,11 @@ describe('an anonymous volume', () => {
     assert.deepEqual([keptPaths(updated), updated.warnings], [['/data'], []]);
   });
 
-  it('stays in the pod that 0.3.0 deployed, until its image is pulled again', () => {
-    // The revision that 0.3.0 gives this service.
-    const released = '5fedfdab02';
-    const { workload } = db({}).services[0]!;
-    const deployed = [
-      JSON.parse(JSON.stringify(workload).replaceAll(revisionOf(workload), released)) as KubeObject,
-    ];
-    const resolved = { name: `db@sha256:${'1'.repeat(64)}`, volumes: ['/data'] };
-    const after = (image: ServiceImage): Application =>
-      translate(
-        'services: { db: { image: db } }',
-        {},
-        { images: new Map([['db', image]]), deployed },
-      );
-    const kept = after({ ...resolved, isAdopted: true });
-    assert.deepEqual(
-      [revisionOf(kept.services[0]!.workload), kept.claims, kept.errors],
-      [released, [], []],
-    );
-    assert.match(kept.warnings.join(), /still in the deployed container/);
-    assert.match(after(resolved).errors.join(), /this deployment would replace/);
-    // Peers of 0.3.0 cannot tell whether the image has a VOLUME.
-    const unexamined = after({ name: 'db', isUnexamined: true });
-    assert.equal(revisionOf(unexamined.services[0]!.workload), released);
+  it('is not erased by a forced restart', () => {
+    const images = new Map([['db', { name: 'db', volumes: ['/data'] }]]);
+    const more = { images, deployed: manifestsOf(db({})), recreated: ['db'] };
+    const { errors } = translate('services: { db: { image: db } }', {}, more);
+    assert.match(errors.join(), /this deployment would replace/);
   });
 
   it('is unknown in an image that could not be examined, as are its users', () => {

@@ -7,7 +7,12 @@ import {
   copiedState,
   staleCopyWarning,
 } from '../../../cli/compose/deploy/folder-copies.ts';
-import { planDeployment, planText, type Plan } from '../../../cli/compose/deploy/plan.ts';
+import {
+  planDeployment,
+  planSteps,
+  planText,
+  type Plan,
+} from '../../../cli/compose/deploy/plan.ts';
 import type { ProjectObjects } from '../../../cli/compose/deploy/project-objects.ts';
 import { afterFill, volumeSteps } from '../../../cli/compose/deploy/volume-content.ts';
 import type {
@@ -196,8 +201,7 @@ describe('a bind mount', () => {
 
   it('is named in the plan with what it becomes', () => {
     const text = planText(
-      planWith([]),
-      appOf({ a: ['./data:/a', './conf:/b:ro', './missing:/c'] }),
+      planSteps(planWith([]), appOf({ a: ['./data:/a', './conf:/b:ro', './missing:/c'] })),
     );
     assert.match(text, /^copy +\.\/data into volume folder-data: data/m);
     assert.match(text, /^upload +\.\/conf for a: configuration/m);

@@ -115,6 +115,7 @@ describe('the owner of a Compose project', () => {
     await compose('up');
     const values = view()
       .list('Secret')
+      .filter(({ metadata }) => metadata.name.includes('-secret-'))
       .flatMap(({ data = {} }) => Object.values(data).map((text) => atob(text)));
     assert.deepEqual(values.toSorted(), ['token-of-db', 'token-of-web']);
     assert.doesNotMatch((await compose('config')).out, /token-of/);

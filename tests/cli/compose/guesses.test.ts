@@ -1,4 +1,4 @@
-// A guess about a service fails no deployment, and a pod of 0.4.0 is not replaced for what this release adds.
+// A guess about a service fails no deployment.
 
 import assert from 'node:assert/strict';
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
@@ -126,29 +126,4 @@ describe('the surroundings of a Compose service', () => {
       ],
     );
   });
-
-  // The revisions are those that 0.4.0 gives these services.
-  for (const [keys, kind, revision, status] of [
-    [
-      `hostname: mail.example.com, ports: ['127.0.0.1:80:80'], volumes: ['./sql:/sql:ro']`,
-      'Deployment',
-      '800a732935',
-      { availableReplicas: 1 },
-    ],
-    [
-      `restart: 'no', command: migrate, volumes: ['./sql:/sql:ro']`,
-      'Job',
-      '020576038c',
-      { conditions: [{ type: 'Complete', status: 'True' }] },
-    ],
-  ] as const) {
-    it(`stay as 0.4.0 made them until the ${kind} is changed or recreated`, () => {
-      const revisionWith = (more: Partial<TranslationInput>): string =>
-        podOf(keys, more).metadata!.labels!['skein.dev/compose-revision']!;
-      const old = structuredClone({ ...workloadOf(keys), status }) as KubeObject;
-      templateOf(old).metadata!.labels!['skein.dev/compose-revision'] = revision;
-      assert.equal(revisionWith({ deployed: [old] }), revision);
-      assert.notEqual(revisionWith({ deployed: [old], recreated: ['app'] }), revision);
-    });
-  }
 });

@@ -34,7 +34,7 @@ const appWith = (keys: object): ReturnType<typeof translate> =>
 const deploymentOf = (keys: object = {}): Stored<'Deployment'> =>
   defaulted(
     'Deployment',
-    appWith(keys).services[0]!.workload as Deployment,
+    appWith(keys).services[0]!.workload as unknown as Deployment,
   ) as Stored<'Deployment'>;
 
 /** As release 0.5.0 stored it. */

@@ -9,8 +9,6 @@ import type {
 } from '../../../cli/compose/translate/context.ts';
 import { translateProject } from '../../../cli/compose/translate/translate.ts';
 
-const DIRECTORY = '/srv/shop';
-
 export const file = (path: string, text: string): LocalContent => ({
   type: 'file',
   files: [{ path, bytes: Buffer.from(text), isExecutable: false }],
@@ -19,10 +17,13 @@ export const file = (path: string, text: string): LocalContent => ({
 export function translate(
   text: string,
   contents: Readonly<Record<string, LocalContent>> = {},
-  more: Partial<TranslationInput> = {},
+  {
+    directory = '/srv/shop',
+    ...more
+  }: Partial<TranslationInput> & { readonly directory?: string } = {},
 ): Application {
   const request = {
-    directory: DIRECTORY,
+    directory,
     files: [],
     envFiles: [],
     profiles: [],
@@ -30,9 +31,9 @@ export function translate(
     environment: {},
   };
   const project = readProject(request, (path) =>
-    path === `${DIRECTORY}/compose.yaml` ? Buffer.from(text) : undefined,
+    path === `${directory}/compose.yaml` ? Buffer.from(text) : undefined,
   );
   const readPath = (path: string): LocalContent =>
-    contents[relative(DIRECTORY, path)] ?? { type: 'missing' };
+    contents[relative(directory, path)] ?? { type: 'missing' };
   return translateProject({ project, namespace: 'shop', images: new Map(), readPath, ...more });
 }

@@ -103,7 +103,7 @@ describe('a Compose project', () => {
     assert.equal((await attempt('up', { isInteractive: true, input: 'no\n' })).code, 1);
     assert.deepEqual(view().list('Secret'), []);
     await compose('up', { isInteractive: true, input: 'yes\n' });
-    const [secret] = view().list('Secret');
+    const secret = view().get('Secret', 'shop', 'compose-shop-registry-login');
     assert.deepEqual(
       JSON.parse(Buffer.from(secret!.data!['.dockerconfigjson']!, 'base64').toString()),
       { auths: { 'registry.example': auth('secret') } },
