@@ -75,6 +75,14 @@ export { createTurns } from './take-turns.ts';
 export type { TakeTurns } from './take-turns.ts';
 export { createStreamLogger } from './stream-logger.ts';
 export type { StreamLoggerOptions } from './stream-logger.ts';
+export {
+  DURATION_UNITS,
+  GO_DURATION,
+  parseDurationMs,
+  parseDurationNs,
+  PLAIN_DURATION,
+  type DurationDialect,
+} from './durations.ts';
 export { createSystemClock } from './system-clock.ts';
 export { createSystemRandom } from './system-random.ts';
 export type { ActorSystem, RemoteResolver } from './system.ts';

@@ -1,19 +1,10 @@
 // CEL durations and timestamps: parsing and formatting, to the nanosecond.
 
+import { DURATION_UNITS, GO_DURATION, parseDurationNs } from '../../runtime/index.ts';
 import { ExpressionError } from './expression-error.ts';
 import { Duration, Timestamp } from './values.ts';
 
-const SECOND = 1_000_000_000n;
-const UNITS: Readonly<Record<string, bigint>> = {
-  ns: 1n,
-  us: 1_000n,
-  µs: 1_000n,
-  μs: 1_000n,
-  ms: 1_000_000n,
-  s: SECOND,
-  m: 60n * SECOND,
-  h: 3_600n * SECOND,
-};
+const SECOND = DURATION_UNITS.s;
 /** About 292 years: the most nanoseconds that fit into 64 bits. */
 const DURATION_LIMIT = 2n ** 63n;
 
@@ -21,33 +12,13 @@ const DURATION_LIMIT = 2n ** 63n;
 const EARLIEST = -62_135_596_800n;
 const LATEST = 253_402_300_799n;
 
-const PART = /(\d*)(?:\.(\d*))?(ns|us|µs|μs|ms|s|m|h)/y;
-
-/** Undefined if the text is not a duration in Go's syntax. */
-export function nanosOf(text: string): bigint | undefined {
-  const sign = /^[+-]/.exec(text)?.[0] ?? '';
-  if (text === `${sign}0`) return 0n;
-  let nanos = 0n;
-  let at = sign.length;
-  while (at < text.length) {
-    PART.lastIndex = at;
-    const [part, whole = '', fraction = '', unit = ''] = PART.exec(text) ?? [''];
-    if (part === '' || whole + fraction === '') return undefined;
-    const size = UNITS[unit]!;
-    nanos += BigInt(whole || 0) * size;
-    nanos += (BigInt(fraction || 0) * size) / 10n ** BigInt(fraction.length);
-    at += part.length;
-  }
-  return at === sign.length ? undefined : sign === '-' ? -nanos : nanos;
-}
-
 /** The error for a string that cannot be parsed as the type. */
 export const notReadable = (type: string): ExpressionError =>
   new ExpressionError(`type conversion error from 'string' to '${type}'`);
 
 /** Reads texts such as `1h30m` and `-1.5s`. */
 export function parseDuration(text: string): Duration {
-  const nanos = nanosOf(text);
+  const nanos = parseDurationNs(text, GO_DURATION);
   if (nanos === undefined) throw notReadable('google.protobuf.Duration');
   return durationOf(nanos);
 }

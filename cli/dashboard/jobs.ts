@@ -1,7 +1,7 @@
 // Jobs and CronJobs: their runs, and the requests that start a run or suspend the schedule.
 
 import type { RemedyRequest } from '../../actors/objects/health/finding.ts';
-import { agoText } from '../shell/durations.ts';
+import { agoText } from '../shell/ages.ts';
 import { conditionOf, ownerOf, timeOf, type AnyObject, type Metadata } from './objects.ts';
 import { mergePatch } from './requests.ts';
 import type { Workload } from './workloads.ts';

@@ -2,7 +2,7 @@
 
 import type { CheckResult, DiagnosisObject } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
-import { agoText } from '../shell/durations.ts';
+import { agoText } from '../shell/ages.ts';
 import { visible } from '../output/table.ts';
 
 export type ShownResult = Pick<CheckResult, 'severity' | 'sentence' | 'remedy'>;

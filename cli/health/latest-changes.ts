@@ -3,7 +3,7 @@
 import { fieldText, userText, type ChangeObject } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { visible } from '../output/table.ts';
-import { agoText } from '../shell/durations.ts';
+import { agoText } from '../shell/ages.ts';
 import { unlessUnavailable } from '../shell/failure.ts';
 
 const WINDOW_MS = 3_600_000;

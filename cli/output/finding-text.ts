@@ -2,7 +2,7 @@
 
 import type { FindingObject } from '../../actors/index.ts';
 import { ZONE_ANNOTATION } from '../client/zones/zone-choice.ts';
-import { agoText } from '../shell/durations.ts';
+import { agoText } from '../shell/ages.ts';
 import { visible } from './table.ts';
 
 const AFFECTS_LIMIT = 10;

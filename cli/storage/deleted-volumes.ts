@@ -3,7 +3,7 @@
 import type { DeletedVolume, DeletedVolumeList } from '../../actors/index.ts';
 import type { Client } from '../client/client.ts';
 import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
-import { agoText } from '../shell/durations.ts';
+import { agoText } from '../shell/ages.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';
 import type { StorageContext } from './storage-context.ts';
 

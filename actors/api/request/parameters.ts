@@ -1,5 +1,6 @@
 // Parses the query parameters that Kubernetes' verbs share.
 
+import { GO_DURATION, parseDurationNs } from '../../../runtime/index.ts';
 import { badRequest, invalidOptions } from '../status.ts';
 
 /** The longest selector; each is parsed once per request. */
@@ -25,16 +26,13 @@ export function flag(query: URLSearchParams, name: string): boolean {
   throw badRequest(`invalid value ${JSON.stringify(given)} of ${name}: it must be true or false`);
 }
 
-/** A duration in Go's format, such as `32s` or `1m30s`. */
-const DURATION = /^[+-]?(0|((\d+(?:\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h))+)$/;
-
 /**
  * Validates the `timeout` parameter, which has no other effect because responses come sooner anyway. Throws 400 for an
  * invalid duration.
  */
 export function checkTimeout(query: URLSearchParams): void {
   const given = query.get('timeout') ?? '';
-  if (given === '' || DURATION.test(given)) return;
+  if (given === '' || parseDurationNs(given, GO_DURATION) !== undefined) return;
   throw badRequest(
     `invalid timeout specified in the request URL: ${JSON.stringify(given)} must be a duration such as 30s`,
   );

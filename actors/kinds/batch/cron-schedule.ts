@@ -2,6 +2,8 @@
 //
 // It accepts what Kubernetes accepts, and refuses the rest with Kubernetes' messages. Existing libraries refuse `15/3`.
 
+import { GO_DURATION, parseDurationMs } from '../../../runtime/index.ts';
+
 export interface CronFields {
   readonly minutes: ReadonlySet<number>;
   readonly hours: ReadonlySet<number>;
@@ -51,8 +53,6 @@ const WORDS: ReadonlyMap<string, string> = new Map([
   ['@midnight', '0 0 * * *'],
   ['@hourly', '0 * * * *'],
 ]);
-const DURATION = /^[+-]?((\d+(\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h))+$/;
-const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
 /** Longer schedules are refused unread. */
 const LENGTH_LIMIT = 1_024;
 
@@ -96,15 +96,11 @@ function wordMeaning(schedule: string): CronSchedule | string {
   if (fields !== undefined) return parseCronSchedule(fields);
   const duration = /^@every (.*)$/.exec(schedule)?.[1];
   if (duration === undefined) return `unrecognized descriptor: ${schedule}`;
-  if (!DURATION.test(duration)) {
+  const ms = parseDurationMs(duration, GO_DURATION);
+  if (ms === undefined) {
     return `failed to parse duration ${schedule}: time: invalid duration ${JSON.stringify(duration)}`;
   }
-  const sign = duration.startsWith('-') ? -1 : 1;
-  const ms = [...duration.matchAll(/([\d.]+)([^\d.]+)/g)].reduce(
-    (sum, [, amount, unit]) => sum + Number(amount) * (UNIT_MS[unit!] ?? 0),
-    0,
-  );
-  return { everyMs: Math.max(1_000, Math.floor((sign * ms) / 1_000) * 1_000) };
+  return { everyMs: Math.max(1_000, Math.floor(ms / 1_000) * 1_000) };
 }
 
 function parseField(text: string, field: Field): Allowed | string {

@@ -1,5 +1,6 @@
 // The string formats that a schema may require, as Kubernetes interprets them.
 
+import { GO_DURATION, parseDurationNs } from '../../../runtime/index.ts';
 import { parseCidr } from '../../values/cidr.ts';
 import { isIpAddress, isOldIpAddress } from '../../values/ip-addresses.ts';
 
@@ -31,7 +32,7 @@ const DURATION_LENGTH_LIMIT = 1_000;
 /** Accepts Go durations, such as `1h30m`, and integers with longer unit names, such as `2 days`. */
 const isDuration = (text: string): boolean =>
   text.length <= DURATION_LENGTH_LIMIT &&
-  (/^[+-]?(0|((\d+(\.\d*)?|\.\d+)(ns|us|µs|μs|ms|s|m|h))+)$/.test(text) ||
+  (parseDurationNs(text, GO_DURATION) !== undefined ||
     [...text.matchAll(/\d+\s*([A-Za-zµ]+)/g)].some(([, unit]) => UNITS.test(unit!)));
 
 const LABEL = /^[a-zA-Z0-9\p{S}\p{L}]([a-zA-Z0-9\-\p{S}\p{L}]{0,61}[a-zA-Z0-9\p{S}\p{L}])?$/u;

@@ -1,12 +1,17 @@
 // The backup hooks of a pod: commands that run before and after its volumes are read. Velero defines the annotations. Pure.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import {
+  failed,
+  ok,
+  SkeinError,
+  type Result,
+  GO_DURATION,
+  parseDurationMs,
+} from '../../../runtime/index.ts';
 
 export type HookPhase = 'pre' | 'post';
 const DEFAULT_TIMEOUT_MS = 30_000;
-const UNIT_MS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 };
-const AMOUNT = /(\d+(?:\.\d+)?)(ms|s|m|h)/g;
 
 export interface BackupHook {
   readonly container: string;
@@ -34,14 +39,6 @@ function parseCommand(text: string): readonly string[] | undefined {
   }
 }
 
-const parseDuration = (text: string): number | undefined =>
-  text.replace(AMOUNT, '') === ''
-    ? [...text.matchAll(AMOUNT)].reduce(
-        (sum, [, amount, unit]) => sum + Number(amount) * UNIT_MS[unit!]!,
-        0,
-      )
-    : undefined;
-
 /** Undefined if the pod has no such hook. */
 export function backupHookOf(
   { metadata, spec }: Readonly<Pod>,
@@ -51,7 +48,7 @@ export function backupHookOf(
     metadata?.annotations?.[hookAnnotation(phase, field)] ?? '';
   if (read('command') === '') return ok(undefined);
   const command = parseCommand(read('command'));
-  const timeoutMs = parseDuration(read('timeout'));
+  const timeoutMs = parseDurationMs(read('timeout') || '0', GO_DURATION);
   const invalid = (field: 'command' | 'timeout', example: string): Result<never> =>
     failed(
       new SkeinError(
@@ -60,7 +57,7 @@ export function backupHookOf(
       ),
     );
   if (command === undefined) return invalid('command', '["sh", "-c", "SCRIPT"]');
-  if (timeoutMs === undefined) return invalid('timeout', '90s or 10m');
+  if (timeoutMs === undefined || timeoutMs < 0) return invalid('timeout', '90s or 10m');
   return ok({
     container: read('container') || (spec?.containers[0]?.name ?? ''),
     command,

@@ -2,8 +2,8 @@
 //
 // Each field of the spec is declared here alone. Its type, schema, default, validation and flag follow from the table.
 
+import { GO_DURATION, parseDurationMs } from '../../../runtime/index.ts';
 import type { Condition, ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
-import { nanosOf } from '../../cel/times.ts';
 import { labelProblems } from '../../values/name-rules.ts';
 import { duplicate, required, tooMany, type FieldError } from '../rules/field-errors.ts';
 import { invalidBecause, notNegative, oneOf, within } from '../rules/field-rules.ts';
@@ -38,7 +38,7 @@ const choice = <const T extends string>(
 
 /** Zero if the value is invalid. */
 export const maxDataLossMs = (maxDataLoss = '60s'): number =>
-  Number((nanosOf(maxDataLoss) ?? 0n) / 1_000_000n);
+  Math.trunc(parseDurationMs(maxDataLoss, GO_DURATION) ?? 0);
 
 function validateZones(path: string, zones: readonly string[]): readonly FieldError[] {
   if (zones.length > ZONES_LIMIT) return [tooMany(path, zones.length, ZONES_LIMIT)];

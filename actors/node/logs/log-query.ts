@@ -1,6 +1,13 @@
 // Parses the parameters of a log search, as given to the API. Pure.
 
-import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import {
+  failed,
+  ok,
+  SkeinError,
+  type Result,
+  parseDurationMs,
+  PLAIN_DURATION,
+} from '../../../runtime/index.ts';
 import { userPattern } from '../../values/user-pattern.ts';
 import { parseLabelSelector } from '../../kinds/values/label-selectors.ts';
 import { patternSize } from '../../values/pattern-size.ts';
@@ -44,13 +51,6 @@ const PARAMETERS = [
 /** Parameters that any API request may have. */
 const COMMON_PARAMETERS = ['timeout', 'pretty'];
 
-const UNITS: Readonly<Record<string, number>> = {
-  s: 1_000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-};
-
 const refuse = (sentence: string): Result<never> => failed(new SkeinError('invalid', sentence));
 
 /** `90s`, `2h`, `1h30m` before now, or a time in RFC 3339. */
@@ -58,13 +58,12 @@ function readTime(name: string, text: string | null, nowMs: number): Result<numb
   if (text === null || text === '') return ok(undefined);
   const at = readLineTime(text);
   if (at !== undefined) return ok(at.atMs);
-  if (!/^(\d{1,9}[smhd])+$/.test(text)) {
+  const agoMs = parseDurationMs(text, PLAIN_DURATION);
+  if (agoMs === undefined) {
     return refuse(
       `${name}=${JSON.stringify(text)} is neither a duration such as 30s, 2h or 7d nor a time such as 2026-01-31T14:00:00Z`,
     );
   }
-  const parts = [...text.matchAll(/(\d+)([smhd])/g)];
-  const agoMs = parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNITS[unit!]!, 0);
   return ok(nowMs - agoMs);
 }
 

@@ -4,7 +4,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { formatValue } from '../../output/object-output.ts';
 import { formatTable, visible } from '../../output/table.ts';
 import type { Command } from '../../shell/command.ts';
-import { agoText } from '../../shell/durations.ts';
+import { agoText } from '../../shell/ages.ts';
 import { asFailure, isUnavailable, wrongUsage } from '../../shell/failure.ts';
 import { serviceNameOf } from '../deploy/plan.ts';
 import { inDeployedProject, selectionFlags, type InProject } from '../service-flags.ts';

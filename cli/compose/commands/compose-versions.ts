@@ -4,7 +4,7 @@ import { inDeployedProject, inProject, selectionFlags } from '../service-flags.t
 import { connectProject, projectFlags, projectOf } from '../project-flags.ts';
 import { formatTable } from '../../output/table.ts';
 import type { Command } from '../../shell/command.ts';
-import { agoText } from '../../shell/durations.ts';
+import { agoText } from '../../shell/ages.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { draftOf } from '../deploy/translation.ts';
 import { timeoutOf, registryAuthFlag, timeoutFlag } from '../deploy-flags.ts';

@@ -29,7 +29,7 @@ import {
 import { kubeconfigText } from '../../client/kubeconfig/kubeconfig-text.ts';
 import { formatTable, visible } from '../../output/table.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
-import { agoText } from '../../shell/durations.ts';
+import { agoText } from '../../shell/ages.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { revoke as revokeAccess } from '../../access/revocation.ts';
 import { expectNoArguments, onlyArgument } from '../../shell/argument-checks.ts';

@@ -1,11 +1,13 @@
 // The project's record of its images. It keeps a tag at one digest until that is pulled again, as a Docker host does.
 
+import { parseDurationMs } from '../../../runtime/index.ts';
 import { isDeepStrictEqual } from 'node:util';
 import type { ComposeService } from '../project.ts';
 import type { ServiceImage } from '../translate/service-image.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { readRecords, recordMetadata, writeRecord } from './project-records.ts';
 import type { BuildContents } from '../build/builder.ts';
+import { COMPOSE_DURATION } from '../read/units.ts';
 
 export interface KnownImage extends ServiceImage {
   readonly resolvedAtMs: number;
@@ -19,7 +21,6 @@ export interface KnownImage extends ServiceImage {
 export type KnownImages = ReadonlyMap<string, KnownImage>;
 
 const IMAGES_LIMIT = 200;
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1e3, m: 6e4, h: 36e5, d: 864e5, w: 6_048e5 };
 const INTERVALS: Readonly<Record<string, string>> = { always: '0s', daily: '1d', weekly: '1w' };
 
 /** Whether `pull_policy` asks for another pull of a known image. */
@@ -30,10 +31,7 @@ export function isPullDue(
 ): boolean {
   const interval = INTERVALS[policy] ?? /^every_(.+)/.exec(policy)?.[1];
   if (interval === undefined) return false;
-  const intervalMs = [...interval.matchAll(/(\d+)([smhdw])/g)].reduce(
-    (sum, [, count, unit]) => sum + Number(count) * UNIT_MS[unit!]!,
-    0,
-  );
+  const intervalMs = parseDurationMs(interval, COMPOSE_DURATION) ?? 0;
   return intervalMs === 0 || nowMs - resolvedAtMs >= intervalMs;
 }
 

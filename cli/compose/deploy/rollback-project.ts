@@ -9,7 +9,7 @@ import type { ProjectObjects, ProjectContext } from './project-objects.ts';
 import { printSummary } from './summary.ts';
 import { imagesText } from './version-text.ts';
 import { applicationAt, originalNumber, previousVersion, versionsOf } from './versions.ts';
-import { agoText } from '../../shell/durations.ts';
+import { agoText } from '../../shell/ages.ts';
 import type { Application } from '../translate/context.ts';
 import { idOf } from '../translate/translate.ts';
 import { templateOf, writesData } from '../translate/pod-template.ts';

@@ -17,9 +17,7 @@ const NEVER = 2 ** 31 - 1;
 
 /** Whole seconds, rounded up. Docker takes zero as unset. */
 export function secondsOf(duration: Duration | undefined): number | undefined {
-  const ms = parseWaitMs(duration ?? '0');
-  // Only units below a millisecond cannot be parsed.
-  return ms === undefined ? 1 : Math.ceil(ms / 1_000) || undefined;
+  return Math.ceil((parseWaitMs(duration ?? '0') ?? 0) / 1_000) || undefined;
 }
 
 /**

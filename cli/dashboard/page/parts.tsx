@@ -2,7 +2,7 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { agoText } from '../../shell/durations.ts';
+import { agoText } from '../../shell/ages.ts';
 import { plainText } from '../plain-text.ts';
 import type { ServedUrl } from '../urls.ts';
 

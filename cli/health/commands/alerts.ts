@@ -1,7 +1,7 @@
 // `skein alerts`: lists firing alerts, since when they fire, and which receivers were notified.
 
 import { everyNamespaceFlags, type Command } from '../../shell/command.ts';
-import { agoText } from '../../shell/durations.ts';
+import { agoText } from '../../shell/ages.ts';
 import { EXIT, unlessUnavailable } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable, visible } from '../../output/table.ts';

@@ -18,7 +18,7 @@ import {
 } from '../../objects/bare-names.ts';
 import { findingText } from '../../output/finding-text.ts';
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
-import { agoText } from '../../shell/durations.ts';
+import { agoText } from '../../shell/ages.ts';
 import { refused, wrongUsage, unlessUnavailable } from '../../shell/failure.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';

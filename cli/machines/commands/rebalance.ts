@@ -1,7 +1,7 @@
 // `skein rebalance`: turns on the slow movement of pods to better nodes, and shows which would move and why.
 
 import type { Command } from '../../shell/command.ts';
-import { agoText } from '../../shell/durations.ts';
+import { agoText } from '../../shell/ages.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { outputFormat, formatResult } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';

@@ -5,7 +5,7 @@ import { binaryBytesText } from '../../output/amounts.ts';
 import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import { namespaceFlag, type Command } from '../../shell/command.ts';
-import { agoText } from '../../shell/durations.ts';
+import { agoText } from '../../shell/ages.ts';
 import { isForbidden } from '../../shell/failure.ts';
 import { readTrash, trashNote } from '../deleted-volumes.ts';
 import { type ListedVolume, listVolumes } from '../volume-listing.ts';

@@ -4,7 +4,7 @@ import { formatValue, outputFormat } from '../../output/object-output.ts';
 import { formatTable } from '../../output/table.ts';
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
 import { confirm } from '../../shell/confirmation.ts';
-import { agoText } from '../../shell/durations.ts';
+import { agoText } from '../../shell/ages.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import {
   claimOfCopy,

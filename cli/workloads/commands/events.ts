@@ -1,7 +1,8 @@
 // `skein events`: lists events, the newest last.
 
 import { namespaceFlag, type Command, type Invocation } from '../../shell/command.ts';
-import { agoText, parseSeconds } from '../../shell/durations.ts';
+import { agoText } from '../../shell/ages.ts';
+import { parseSeconds } from '../../shell/durations.ts';
 import { wrongUsage } from '../../shell/failure.ts';
 import { objectPrinter } from '../../output/object-printer.ts';
 import { cellText, createRowPrinter } from '../../output/table.ts';

@@ -3,6 +3,7 @@
 //   rule --its backends are alike--> one route for each match
 //        --some have filters, or are missing--> a route for each backend and match, with a random share of requests
 
+import { GO_DURATION, parseDurationMs } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../objects.ts';
 import { SECTION_ENTRIES, textEntries } from '../budget.ts';
 import { decodeNonAscii, PATH_LIMIT, withoutEndSlashes } from '../http-routes.ts';
@@ -193,18 +194,12 @@ const conditionsOf = ({
   })),
 ];
 
-const UNITS: Readonly<Record<string, number>> = { h: 3_600, m: 60, s: 1, ms: 0.001 };
-
 /** Parses durations such as `1m30s`; zero means no timeout. */
-const secondsOf = (text = ''): number =>
-  [...text.matchAll(/(\d+)(ms|[hms])/g)].reduce(
-    (sum, [, count, unit]) => sum + Number(count) * UNITS[unit!]!,
-    0,
-  );
+const secondsOf = (text = ''): number => (parseDurationMs(text, GO_DURATION) ?? 0) / 1_000;
 
 /** Both timeouts cover the whole response, so the shorter one decides. */
 function timeoutOf(timeouts: RouteRule['timeouts']): RouteSettings {
-  const set = [timeouts?.backendRequest, timeouts?.request].map(secondsOf).filter(Boolean);
+  const set = [timeouts?.backendRequest, timeouts?.request].map(secondsOf).filter((one) => one > 0);
   const seconds = Math.min(...set);
   return set.length > 0 ? { answerSeconds: seconds, totalSeconds: seconds } : {};
 }

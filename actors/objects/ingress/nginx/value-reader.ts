@@ -1,5 +1,6 @@
 // Reads the values of ingress-nginx's annotations and ConfigMap keys, and records which are invalid. Pure.
 
+import { parseDurationMs, PLAIN_DURATION } from '../../../../runtime/index.ts';
 import { formatCidr, parseAddress, parseCidr } from '../../../values/cidr.ts';
 import { PATH_LIMIT } from '../http-routes.ts';
 import { parseTemplate, unknownVariables, type Template } from './variables.ts';
@@ -25,7 +26,6 @@ export interface ValueReader {
 }
 
 const SHOWN_LIMIT = 200;
-const SECONDS: Readonly<Record<string, number>> = { '': 1, s: 1, m: 60, h: 3_600, d: 86_400 };
 const BYTES: Readonly<Record<string, number>> = { '': 1, k: 1 << 10, m: 1 << 20, g: 1 << 30 };
 
 export const HEADER_NAME = /^[\w-]{1,100}$/;
@@ -65,8 +65,8 @@ export function createValueReader(given: ReadonlyMap<string, string>): ValueRead
     count: (name) => text(name, (value) => (/^\d{1,9}$/.test(value) ? Number(value) : undefined)),
     seconds: (name) =>
       text(name, (value) => {
-        const [, digits, unit] = /^(\d{1,9})([smhd]?)$/.exec(value) ?? [];
-        return digits === undefined ? undefined : Number(digits) * SECONDS[unit!]!;
+        const ms = parseDurationMs(/^\d+$/.test(value) ? `${value}s` : value, PLAIN_DURATION);
+        return ms === undefined ? undefined : ms / 1_000;
       }),
     ranges: (name) =>
       list(name).flatMap(
