@@ -74,7 +74,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
 
 /** Together, these have every step that runs another command. */
 const TOURS: readonly Sequence[] = [
-  '1 project: add aws 2 kill=6; again; wait 20; move-volume last interrupt=1; again; backup; restore; replace kill=4; again; deploy; rollback; rename-volume; restart db; down; down undeploy; erase; drain web; uncordon; reboot second; look; move-volume last; lose second; remove first',
+  '1 project: add aws 2 kill=6; again; wait 20; move-volume last interrupt=1; again; backup; restore; replace kill=4; again; deploy; rollback; rename-volume; scale-db; restart db; down; down undeploy; erase; drain web; uncordon; reboot second; look; move-volume last; lose second; remove first',
   '1 project: schedule; upgrade &; wait 3; cancel-upgrade; wait 30; upgrade',
   '1 files goal: move office; evacuate office; wait 30; open office; cordon aws-p01; erase files; purge; apply files; wait 20; lost paris',
   '1 project: add office 1; add paris 1; wait 45; protect zone; wait 20; retire paris',

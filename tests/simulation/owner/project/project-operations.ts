@@ -102,6 +102,17 @@ const renameVolume: PlanOperation = (owner) =>
         brokenPromise: async () => 'the database has got an empty volume',
       };
 
+/** Asks for a second replica of the database, which must be refused. */
+const scaleDatabase: PlanOperation = (owner) =>
+  owner.project.isStopped || owner.project.workingVersion === undefined
+    ? undefined
+    : {
+        line: `scale deployment/db --replicas 2 ${IN_NAMESPACE}`,
+        isObsolete: () => owner.project.isStopped,
+        isPossible: () => false,
+        brokenPromise: async () => 'the database has got a second replica',
+      };
+
 const CLASS_OF_GOAL = { machine: 'replicated', zone: 'geo-replicated' } as const;
 
 /** `protect machine`, or `protect zone` */
@@ -229,6 +240,7 @@ export const PROJECT_OPERATIONS: Readonly<Record<string, PlanOperation>> = {
   deploy,
   rollback: rollBack,
   'rename-volume': renameVolume,
+  'scale-db': scaleDatabase,
   protect,
   'move-volume': moveVolume,
   move: moveToZone,
