@@ -94,6 +94,8 @@ export async function releasedArchive(version: Exclude<ReleasedVersion, '0.1.0'>
     await checkOut(version, source);
     // The npm package has what that commit's `prepackage` would build.
     cpSync(dirname(program), join(source, 'dist/program'), { recursive: true });
+    // The packaging script imports compiled modules, which the npm package lacks.
+    await run(source, resolve('node_modules/.bin/tsc'), '--project', '.', '--noCheck');
     await run(source, process.execPath, 'scripts/package.mjs', 'x64');
     renameSync(join(source, 'dist/release', name), join(folder, name));
     rmSync(source, { recursive: true });

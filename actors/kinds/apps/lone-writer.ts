@@ -14,7 +14,7 @@ import { invalid, type FieldError } from '../rules/field-errors.ts';
 export const WRITERS = 'skein.dev/compose-writers';
 
 /** On a ReplicaSet: the most pods that its Deployment runs at once, during an update. */
-export const MAX_REPLICAS = 'deployment.kubernetes.io/max-replicas';
+export const REPLICAS_ANNOTATION = 'deployment.kubernetes.io/max-replicas';
 
 /** A Deployment or a ReplicaSet. */
 export interface Replicated {
@@ -45,7 +45,7 @@ const isUnmarkedWriter = (workload: Replicated): boolean =>
 export function isLoneWriter(workload: Replicated): boolean {
   if (volumesOf(workload).length === 0) return false;
   if (isComposeDatabase(workload)) return true;
-  const { [WRITERS]: writers, [MAX_REPLICAS]: most } = workload.metadata?.annotations ?? {};
+  const { [WRITERS]: writers, [REPLICAS_ANNOTATION]: most } = workload.metadata?.annotations ?? {};
   if (writers !== undefined) return writers !== 'several';
   // A ReplicaSet has no strategy.
   if (workload.spec?.strategy === undefined) return Number(most) <= 1;

@@ -107,7 +107,7 @@ describe("the hash of a Compose service's input", () => {
   }
 
   const trifles: Readonly<Record<string, Variant>> = {
-    "the project's folder": { directory: '/home/ci/checkout' },
+    "the project's folder": { directory: '/builds/checkout' },
     'the order of keys': { app: { environment: { B: '2', A: '1' } } },
     'the files of a data folder': { contents: { files: folder('other') } },
     "a volume's size": { sections: { volumes: { data: { 'x-skein': { size: '20Gi' } } } } },

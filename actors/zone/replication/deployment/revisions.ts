@@ -7,7 +7,7 @@ import { controllerReference } from '../../../kinds/meta/owner-reference.ts';
 import type { Budget } from './budget.ts';
 import { HASH_LABEL, sameTemplate } from './template-hash.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { MAX_REPLICAS } from '../../../kinds/apps/lone-writer.ts';
+import { REPLICAS_ANNOTATION } from '../../../kinds/apps/lone-writer.ts';
 
 export const REVISION = 'deployment.kubernetes.io/revision';
 const REVISION_HISTORY = 'deployment.kubernetes.io/revision-history';
@@ -18,7 +18,7 @@ const NOT_COPIED = new Set([
   REVISION,
   REVISION_HISTORY,
   DESIRED,
-  MAX_REPLICAS,
+  REPLICAS_ANNOTATION,
 ]);
 
 type Annotations = Readonly<Record<string, string>>;
@@ -59,7 +59,7 @@ export function sizeAnnotations(known: Annotations | undefined, budget: Budget):
   return {
     ...known,
     [DESIRED]: String(budget.desired),
-    [MAX_REPLICAS]: String(budget.desired + budget.maxSurge),
+    [REPLICAS_ANNOTATION]: String(budget.desired + budget.maxSurge),
   };
 }
 
