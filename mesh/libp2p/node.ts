@@ -17,7 +17,7 @@ import { createLibp2p } from 'libp2p';
 import { SkeinError, type Clock } from '../../runtime/index.ts';
 import type { GatedRegistrar, Registrar } from './gated-registrar.ts';
 import { noiseCrypto } from './noise-keys.ts';
-import { withLazyWindows } from './lazy-window.ts';
+import { withReceiveWindows } from './receive-window.ts';
 import type { SharedPort } from './shared-port.ts';
 import { createWire, type Wire } from './wire.ts';
 import { withGuard } from './muxer-guard.ts';
@@ -56,7 +56,7 @@ const settings = (guard: (muxers: StreamMuxerFactory) => StreamMuxerFactory) => 
   streamMuxers: [
     (components: YamuxMuxerComponents) =>
       guard(
-        withLazyWindows(
+        withReceiveWindows(
           yamux({
             maxInboundStreams: STREAMS_LIMIT,
             maxOutboundStreams: STREAMS_LIMIT,

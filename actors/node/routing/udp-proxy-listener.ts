@@ -24,10 +24,10 @@ export function createUdpProxyListener(): ProxyListener {
         const clients = new Map<string, Client>();
         const begin = (key: string, address: string, from: number): Client => {
           const conversation = createDatagramStream(
-            (datagram) => {
+            (datagram, sent) => {
               client.isSilent = false;
-              if (clients.get(key) === client)
-                socket.send(datagram, from, address, () => undefined);
+              if (clients.get(key) === client) socket.send(datagram, from, address, sent);
+              else sent();
             },
             () => void clients.delete(key),
           );

@@ -14,10 +14,10 @@ export interface DatagramStream {
 
 /**
  * Each datagram is preceded by its length, in two bytes. `send` is called with each datagram that is written to the
- * stream.
+ * stream. The writer waits for `sent`, because a socket queues without limit what its network cannot take yet.
  */
 export function createDatagramStream(
-  send: (datagram: Buffer) => void,
+  send: (datagram: Buffer, sent: () => void) => void,
   closed: () => void,
 ): DatagramStream {
   let rest: Buffer = Buffer.alloc(0);
@@ -25,13 +25,20 @@ export function createDatagramStream(
     read: () => undefined,
     write: (chunk: Buffer, _, done) => {
       rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
+      const datagrams: Buffer[] = [];
       while (rest.length >= LENGTH_BYTES) {
         const end = LENGTH_BYTES + rest.readUInt16BE(0);
         if (rest.length < end) break;
-        send(rest.subarray(LENGTH_BYTES, end));
+        datagrams.push(rest.subarray(LENGTH_BYTES, end));
         rest = rest.subarray(end);
       }
-      done();
+      let unsent = datagrams.length;
+      if (unsent === 0) return done();
+      const sent = (): void => {
+        unsent -= 1;
+        if (unsent === 0) done();
+      };
+      for (const datagram of datagrams) send(datagram, sent);
     },
     destroy: (error, done) => {
       closed();

@@ -10,7 +10,7 @@ export function dialDatagrams(host: string, port: number): Promise<Result<Duplex
   return new Promise((resolve) => {
     const socket = createSocket(host.includes(':') ? 'udp6' : 'udp4');
     const { stream, take } = createDatagramStream(
-      (datagram) => socket.send(datagram, () => undefined),
+      (datagram, sent) => socket.send(datagram, sent),
       () => void socket.close(),
     );
     socket.on('error', ({ message }) => {

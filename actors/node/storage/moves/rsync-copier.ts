@@ -5,7 +5,7 @@ import { mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duplex } from 'node:stream';
-import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
 import {
   asSkeinError,
   failed,
@@ -161,17 +161,44 @@ async function serve(
     : sendChanges(path, changedWithinMs, stream));
 }
 
-async function changedFiles({ connect, changedWithinMs }: CopyPass): Promise<Buffer> {
-  const list = await buffer((await connect({ changedWithinMs })).end());
-  if (!`\0${list.subarray(-2).toString('latin1')}`.endsWith(`\0${LIST_END}`) || list.length === 0)
+/** Yields the whole names of a list of changed files, which may be of any length. Throws if its end is missing. */
+async function* namesIn(list: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let held = Buffer.alloc(0);
+  for await (const chunk of list) {
+    held = Buffer.concat([held, chunk]);
+    // The last byte may be the end of the list.
+    const length = held.subarray(0, -1).lastIndexOf(0) + 1;
+    if (length > 0) yield held.subarray(0, length);
+    held = held.subarray(length);
+  }
+  if (held.toString() !== LIST_END)
     throw new SkeinError('unavailable', 'the list of changed files is incomplete');
-  return list.subarray(0, -1);
 }
 
 async function pull(path: string, pass: CopyPass): Promise<number> {
-  const { type, connect, changedWithinMs, onProgress, signal } = pass;
-  const files = changedWithinMs === undefined ? undefined : await changedFiles(pass);
-  if (files?.length === 0) return 0;
+  const { connect, changedWithinMs } = pass;
+  if (changedWithinMs === undefined) return runRsync(path, pass, undefined);
+  const list = (await connect({ changedWithinMs })).end();
+  try {
+    const names = namesIn(list);
+    const first = await names.next();
+    if (first.done === true) return 0;
+    const all = async function* (): AsyncGenerator<Buffer> {
+      yield first.value;
+      yield* names;
+    };
+    return await runRsync(path, pass, all());
+  } finally {
+    list.destroy();
+  }
+}
+
+/** Copies the named files, or all files. Resolves with the number of files that differed. */
+async function runRsync(
+  path: string,
+  { type, connect, onProgress, signal }: CopyPass,
+  files: AsyncIterable<Buffer> | undefined,
+): Promise<number> {
   const stream = await connect({ isFlushed: type === 'compare' });
   const selection = files === undefined ? [] : ['--files-from=-', '--from0'];
   const args = [...ARGUMENTS, ...PASS_ARGUMENTS[type], ...selection, 'source::volume/', './'];
@@ -183,7 +210,9 @@ async function pull(path: string, pass: CopyPass): Promise<number> {
     const percent = [...chunk.toString().matchAll(/(\d+)%/g)].at(-1)?.[1];
     if (percent !== undefined) onProgress(Number(percent));
   });
-  child.stdin!.end(files);
+  const listed = files && pipeline(files, child.stdin!);
+  if (listed === undefined) child.stdin!.end();
+  else listed.catch(kill);
   const connection = child.stdio[3] as Duplex;
   stream.once('error', kill).pipe(connection).pipe(stream);
   stream.once('close', () => connection.end());
@@ -191,6 +220,7 @@ async function pull(path: string, pass: CopyPass): Promise<number> {
   if (signal.aborted) kill();
   try {
     await ended;
+    await listed;
   } finally {
     signal.removeEventListener('abort', kill);
     stream.destroy();

@@ -1,13 +1,13 @@
 // The copier with the real rsync, between two directories.
 
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { duplexPair, type Duplex } from 'node:stream';
+import { Duplex, duplexPair, PassThrough, Transform } from 'node:stream';
 import type {
   CopyPass,
   CopyRequest,
@@ -98,6 +98,40 @@ describe('the rsync copier', function () {
       assert.equal(unwrap(await pull({ type: 'verify', changedWithinMs })), 0);
       assertEqual();
     });
+
+  it('sends no more than the other side reads', async () => {
+    let mostWaiting = 0;
+    const slow = (request: CopyRequest): Promise<Duplex> => {
+      const [near, far] = duplexPair();
+      void rsyncCopier.serve(source, request, far);
+      const paced = new Transform({
+        transform: (chunk: Buffer, _encoding, done) => {
+          mostWaiting = Math.max(mostWaiting, far.writableLength + near.readableLength);
+          // Starting a process for each chunk is slower than rsync.
+          execFile('true', () => done(null, chunk));
+        },
+      });
+      const [copier, wire] = duplexPair();
+      wire.pipe(near).pipe(paced).pipe(wire);
+      return Promise.resolve(copier);
+    };
+    unwrap(await pull({ type: 'copy', connect: slow }));
+    assertEqual();
+    assert.ok(mostWaiting < 1 << 20, `${mostWaiting} bytes waited`);
+  });
+
+  it('reads the list of changed files as rsync takes it, and fails if its end is missing', async () => {
+    unwrap(await pull({ type: 'copy' }));
+    const list = new PassThrough();
+    const cut = (request: CopyRequest): Promise<Duplex> => {
+      if (request.changedWithinMs !== undefined)
+        return Promise.resolve(Duplex.from({ readable: list, writable: new PassThrough() }));
+      list.end('ge\0');
+      return connect(request);
+    };
+    list.write('./large\0./lar');
+    assert.equal((await pull({ type: 'verify', changedWithinMs: 1, connect: cut })).ok, false);
+  });
 
   it('fails if the connection breaks, and completes the copy at the next attempt', async () => {
     const before = readFileSync(join(source, 'large'));

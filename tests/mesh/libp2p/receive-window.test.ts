@@ -1,11 +1,13 @@
-// Yamux streams whose windows are widened late: fewer packets, the same bytes.
+// The receive windows of Yamux streams: few updates, and no more unread bytes than the window.
 
 import { equal, ok } from 'node:assert/strict';
+import { setImmediate } from 'node:timers/promises';
 import { yamux } from '@chainsafe/libp2p-yamux';
-import type { ComponentLogger, Logger, StreamMuxerFactory } from '@libp2p/interface';
+import type { ComponentLogger, Logger, Stream, StreamMuxerFactory } from '@libp2p/interface';
 import { pipe } from 'it-pipe';
 import type { Uint8ArrayList } from 'uint8arraylist';
-import { withLazyWindows } from '../../../mesh/libp2p/lazy-window.ts';
+import { withReceiveWindows } from '../../../mesh/libp2p/receive-window.ts';
+import { BLOCK, createFlood, readSlowly } from '../slow-reader.ts';
 
 const silent = (): void => undefined;
 const line: Logger = Object.assign(silent, {
@@ -68,10 +70,38 @@ async function transfer(factory: StreamMuxerFactory, pieces: readonly Uint8Array
 
 const small = Array.from({ length: 100 }, () => new Uint8Array(200));
 
-describe('a stream with a lazy window', () => {
+describe('the receive window of a stream', () => {
+  for (const [sender, factory] of [
+    ['the same muxer', withReceiveWindows(muxers())],
+    ['a plain Yamux', muxers()],
+  ] as const) {
+    it(`bounds what ${sender} sends ahead of a slow reader`, async () => {
+      const accepted = Promise.withResolvers<Stream>();
+      const server = withReceiveWindows(muxers()).createStreamMuxer({
+        direction: 'inbound',
+        onIncomingStream: accepted.resolve,
+      });
+      const client = factory.createStreamMuxer({ direction: 'outbound' });
+      void pipe(client.source, server.sink);
+      void pipe(server.source, client.sink);
+      const flood = createFlood();
+      (await client.newStream('test')).sink(flood.blocks()).catch(silent);
+      const { source } = await accepted.promise;
+      await readSlowly({
+        flood,
+        received: (async function* () {
+          for await (const list of source) yield list.subarray();
+        })(),
+        pause: setImmediate,
+        readBytes: 20 * windowBytes,
+        limitBytes: windowBytes + BLOCK.length,
+      });
+    });
+  }
+
   it('is opened with one update, and small messages call for no more', async () => {
     const eager = await transfer(muxers(), small);
-    const lazy = await transfer(withLazyWindows(muxers()), small);
+    const lazy = await transfer(withReceiveWindows(muxers()), small);
     equal(lazy.read, 100 * 200);
     equal(lazy.updates, 1);
     ok(eager.updates > 50, `the library became lazy itself: ${eager.updates} updates`);
@@ -79,7 +109,7 @@ describe('a stream with a lazy window', () => {
 
   it('carries what is many times its window', async () => {
     const large = [new Uint8Array(20 * windowBytes), ...small];
-    const { read, updates } = await transfer(withLazyWindows(muxers()), large);
+    const { read, updates } = await transfer(withReceiveWindows(muxers()), large);
     equal(read, 20 * windowBytes + 100 * 200);
     ok(updates > 1 && updates < 60, `${updates} updates`);
   });
