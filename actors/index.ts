@@ -186,6 +186,7 @@ export { EPHEMERAL_LABEL, type Growth } from './objects/scheduling/zone-growth.t
 export { quantityMillis, quantityUnits } from './values/quantity.ts';
 export type { Evacuation } from './resources/federation/evacuation-resource.ts';
 export type { Move, MoveRequest } from './resources/federation/move-resource.ts';
+export type { SpreadCheck } from './resources/federation/spread-check-resource.ts';
 export type { UnreplicatedWrite } from './resources/federation/unreplicated-writes-resource.ts';
 export type { ZoneChange } from './resources/federation/zone-change-resource.ts';
 export type {

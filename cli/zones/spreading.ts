@@ -5,15 +5,21 @@ import type { Fields, Collection, RequestOptions } from '../client/api/collectio
 import type { PlacementSpec, Stored } from '../../actors/index.ts';
 import type { OperationContext } from '../client/session.ts';
 import type { Terminal } from '../shell/terminal.ts';
-import { alreadyExists, asFailure, isNotFound, refused } from '../shell/failure.ts';
+import {
+  alreadyExists,
+  asFailure,
+  isNotFound,
+  refused,
+  unlessUnavailable,
+} from '../shell/failure.ts';
 import { handOverImages } from '../images/image-handover.ts';
 import { ownZoneOf } from '../client/zones/zone-choice.ts';
 import { throughOutage, waitFor } from '../client/waiting.ts';
 
 /** If the zones have not agreed within this time, the user is told so. */
 const AGREEMENT_TIMEOUT_MS = 10_000;
-/** A zone that has just got the namespace has not reported its features yet. */
-const TRANSIENT_REASONS = ['Pending', 'UpgradeNeeded'];
+/** A zone that has just got the namespace has not reported its features yet, or withdrawn its refusal. */
+const TRANSIENT_REASONS = ['Pending', 'UpgradeNeeded', 'Private'];
 const PLACEMENT = 'placement';
 
 const PREFERENCE_TEXTS: Readonly<Record<string, string>> = {
@@ -197,6 +203,13 @@ async function chooseZones(
   return placement?.spec?.zones;
 }
 
+/** The zones' refusals with their remedies; empty if there is none, or if the peer cannot ask the zones. */
+async function findRefusals(api: Api, name: string, zones: readonly string[]): Promise<string> {
+  const check = api.spreadChecks.create({ metadata: { name }, spec: { zones } });
+  const { refusals = [] } = (await unlessUnavailable(check))?.status ?? {};
+  return refusals.map(({ sentence, remedy }) => `${sentence}: ${remedy}.`).join('\n');
+}
+
 export async function spreadNamespace(
   context: OperationContext,
   options: SpreadOptions,
@@ -211,12 +224,14 @@ export async function spreadNamespace(
   const presentHome = all.find(({ status }) => status.homeOf.includes(namespace))?.metadata.name;
   const home = presentHome ?? here;
   const others = (zones ?? known).filter((zone) => zone !== home);
+  const isFederated = known.length > 1;
+  const refusals = isFederated ? await findRefusals(api, namespace, others) : '';
+  if (refusals !== '') throw refused(`Nothing was changed, because ${refusals}`);
   const isDropped = (zone: string): boolean =>
     presentHome !== undefined && zone !== home && options.zones?.includes(zone) === false;
   for (const zone of known.filter(isDropped))
     await handOverImages(context, { zone, namespace }, leavesData);
 
-  const isFederated = known.length > 1;
   const involved = [...new Set([here, home, ...others])].filter((zone) => zone !== undefined);
   const bind = async (): Promise<void> => {
     // A single zone is not bound yet, because it may get another name when it is federated.
@@ -259,6 +274,10 @@ export async function spreadNamespace(
     if (!isLeaving) throw refused(`The Placement of ${namespace} was deleted meanwhile.`);
     return outcome(`zone ${here} has left the namespace; use --zone ${home} to reach it`);
   }
+  // A zone may have created such a namespace meanwhile.
+  const lateRefusals = isLeaving ? '' : await findRefusals(api, namespace, others);
+  if (lateRefusals !== '')
+    throw refused(`The Placement of ${namespace} was changed, but ${lateRefusals}`);
   if (options.adopts === true && placement.status?.conditions?.some(isConflict) === true)
     throw refused(
       `The Placement of ${namespace} was changed, but a zone still has its own objects after ${AGREEMENT_TIMEOUT_MS / 1_000} s. It replaces them once it reaches the home zone. Check \`skein zones\`, and repeat this command.`,

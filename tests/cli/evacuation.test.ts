@@ -12,6 +12,7 @@ import type { Charter, CharterClient } from '../../actors/objects/federation/cha
 import { countsKey, distributionKey } from '../../actors/objects/federation/zone-records.ts';
 import { standaloneLinks } from '../../mesh/index.ts';
 import { createSystemClock } from '../../runtime/index.ts';
+import { spreadEvidence } from '../actors/objects/federation/spread-evidence.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { testDeployment } from '../actors/zone/replication/cluster.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
@@ -67,6 +68,7 @@ describe('replicas in several zones, from the command line', () => {
     });
     await put(charterKey, charter);
     await put(ownZoneKey, 'paris');
+    store.apply({ compare: [], success: [spreadEvidence('default', 'paris', 'paris')] });
     await put(distributionKey(web), shares);
     await put(countsKey('office', web), {
       generation: 1,

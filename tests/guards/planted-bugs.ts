@@ -230,6 +230,10 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
     ['actors/objects/federation/deletion-records', 'CASCADING_DUTIES.includes(behalf.duty)', 'true', 'actors/zone/federation/mirroring/missing-objects'],
     ['actors/zone/federation/mirroring/comparison', 'unexpected > LACKING_LIMIT', 'false', 'actors/zone/federation/mirroring/subscriber'],
   ],
+  "a zone's own namespace becomes a mirror": [
+    ['actors/objects/federation/private-namespaces', '!isOffered(records, spread, stored)', 'false', 'actors/zone/federation/mirroring/private-namespaces'],
+    ['actors/zone/federation/mirroring/security-floor', 'floor === undefined', 'true', 'actors/zone/federation/mirroring/private-namespaces'],
+  ],
   "a former home zone's deletion is replayed": [
     ['actors/zone/federation/mirroring/unreplicated-writes', ' && isRecorded(kv)', '', 'actors/zone/federation/mirroring/unreplicated-writes'],
   ],

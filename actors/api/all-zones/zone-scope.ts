@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import type { StoreView } from '../../../consensus/index.ts';
-import type { Charter } from '../../objects/federation/charter.ts';
+import { entryIn, isPrivate, zonesAmong, type Charter } from '../../objects/federation/charter.ts';
 import type { ApiRequest } from '../request/api-request.ts';
 
 /** In a request: the scope. In a response: the zones that were asked. */
@@ -30,22 +30,22 @@ export interface SpreadZones {
   readonly zones: readonly string[];
 }
 
-/** Undefined for a namespace that is not spread. */
+/** Undefined for a namespace that is not spread, or that is private in this zone. */
 export function spreadZonesOf(
-  { charter }: FederationView,
+  { charter, records }: FederationView,
   namespace: string,
 ): SpreadZones | undefined {
-  if (!Object.hasOwn(charter.namespaces, namespace)) return undefined;
-  const { home, zones = Object.keys(charter.zones) } = charter.namespaces[namespace]!;
-  const running = zones.filter((zone) => charter.zones[zone]?.isWitness === undefined);
-  return { home, zones: [...new Set([home, ...running])].sort() };
+  const shared = entryIn(charter, namespace);
+  if (shared === undefined || isPrivate(records, namespace)) return undefined;
+  const { home } = shared;
+  return { home, zones: [...new Set([home, ...zonesAmong(charter, shared)])].sort() };
 }
 
 /** The spread namespaces that this zone has in common with another. */
 export const namespacesWith = (view: FederationView, zone: string): readonly string[] =>
   Object.keys(view.charter.namespaces)
     .filter((namespace) => {
-      const { zones } = spreadZonesOf(view, namespace)!;
+      const { zones = [] } = spreadZonesOf(view, namespace) ?? {};
       return zones.includes(zone) && zones.includes(view.self);
     })
     .sort();

@@ -7,8 +7,10 @@ import type { z } from 'zod';
 import { defineRecord, type StoreView } from '../../../consensus/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import { charterShape } from './charter-schema.ts';
+import { keepsPrivate } from './private-namespaces.ts';
 import type { AskWriterLease } from './zone-writer-leases.ts';
 import type { DelegatedDomain } from '../global-dns/delegated-domain.ts';
+import { zonesPrefix } from './record-prefixes.ts';
 
 export interface ZoneEntry {
   /** The unique name of the zone's cluster. */
@@ -38,6 +40,11 @@ export interface SpreadNamespace {
   readonly zones?: readonly string[];
   /** The zones that will leave once other zones run their replicas. */
   readonly leaving?: readonly string[];
+  /**
+   * The zones that have a private namespace of this name, and so take no part. Each zone adds and removes its own name.
+   * The field only informs the other zones: a zone refuses by its own store.
+   */
+  readonly refusedBy?: readonly string[];
   readonly writers?: PrimaryRecord;
   /**
    * The last volumes that left the primary record after a takeover, with the zone that had them then. Releases up to
@@ -179,8 +186,6 @@ export interface CharterClient {
   readonly askWriterLease: AskWriterLease;
 }
 
-/** The prefix of all federation records. */
-export const zonesPrefix = '/skein/zones/';
 export const charterKey = `${zonesPrefix}charter`;
 /** The name of this zone in the charter. */
 export const ownZoneKey = `${zonesPrefix}self`;
@@ -204,16 +209,52 @@ export interface Spread extends SpreadNamespace {
   readonly among: readonly string[];
 }
 
+/** A namespace may be named like a property of `Object.prototype`. */
+export const entryIn = (
+  charter: Charter | undefined,
+  namespace: string,
+): SpreadNamespace | undefined =>
+  charter !== undefined && Object.hasOwn(charter.namespaces, namespace)
+    ? charter.namespaces[namespace]
+    : undefined;
+
+/** Whether the charter has a spread of this name, which must not affect this zone's own namespace. */
+export function isPrivate(view: Records, namespace: string): boolean {
+  const home = entryIn(charterOf(view), namespace)?.home;
+  return home !== undefined && keepsPrivate(view, { namespace, self: ownZone(view) ?? '', home });
+}
+
+/** The charter's entry for this zone's namespace of that name. Use it for all but the agreement on the charter. */
+export const entryOf = (view: Records, namespace: string): SpreadNamespace | undefined =>
+  isPrivate(view, namespace) ? undefined : entryIn(charterOf(view), namespace);
+
+/** The zones that the spread names, whether or not they refuse it. */
+const namedZones = (charter: Charter, { zones }: SpreadNamespace): readonly string[] =>
+  (zones ?? Object.keys(charter.zones))
+    .filter((zone) => charter.zones[zone]?.isWitness === undefined)
+    .sort();
+
+/** The zones that run the namespace. */
+export const zonesAmong = (charter: Charter, shared: SpreadNamespace): readonly string[] =>
+  namedZones(charter, shared).filter((zone) => shared.refusedBy?.includes(zone) !== true);
+
+/** The named zones that keep a namespace of that name private: by the charter, and for this zone by its store. */
+export function refusingZones(view: Records, namespace: string): readonly string[] {
+  const charter = charterOf(view);
+  const shared = entryIn(charter, namespace);
+  if (charter === undefined || shared === undefined) return [];
+  const refuses = (zone: string): boolean =>
+    zone === ownZone(view) ? isPrivate(view, namespace) : shared.refusedBy?.includes(zone) === true;
+  return [...new Set([shared.home, ...namedZones(charter, shared)])].filter(refuses);
+}
+
 /** Undefined for a namespace that only this zone has, or that this zone does not take part in. */
 export function spreadOf(view: Records, namespace: string): Spread | undefined {
   const self = ownZone(view);
   const charter = charterOf(view);
-  if (self === undefined || charter === undefined) return undefined;
-  // A namespace may be named like a property of `Object.prototype`.
-  if (!Object.hasOwn(charter.namespaces, namespace)) return undefined;
-  const shared = charter.namespaces[namespace]!;
-  const allowed = shared.zones ?? Object.keys(charter.zones);
-  const among = allowed.filter((zone) => charter.zones[zone]?.isWitness === undefined).sort();
+  const shared = entryOf(view, namespace);
+  if (self === undefined || charter === undefined || shared === undefined) return undefined;
+  const among = zonesAmong(charter, shared);
   if (!among.includes(self) && shared.home !== self) return undefined;
   return { ...shared, self, isHome: shared.home === self, among };
 }

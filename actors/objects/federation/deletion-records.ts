@@ -17,13 +17,12 @@ import { isEnding } from '../finalizers.ts';
 import type { ObjectView, ObjectWrite } from '../objects.ts';
 import { objectKey, storeKey } from '../store/object-keys.ts';
 import type { Behalf } from '../store/write-origin.ts';
-import { charterOf, spreadOf, zonesPrefix, type ReplicatedClaim } from './charter.ts';
+import { charterOf, spreadOf, type ReplicatedClaim } from './charter.ts';
 import { canBeMirrored, isMirrorable, namespaceOf } from './mirrored-kinds.ts';
 import { mirrorModeIn } from './optional-kinds.ts';
+import { deletionsPrefix } from './record-prefixes.ts';
 
 type Records = Pick<StoreView, 'get'>;
-
-export const deletionsPrefix = `${zonesPrefix}deletions/`;
 
 /** How many deleted objects of one name a record lists. */
 export const UIDS_LIMIT = 8;

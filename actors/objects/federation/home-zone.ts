@@ -16,7 +16,8 @@ import {
   type RecordValue,
   type StoreView,
 } from '../../../consensus/index.ts';
-import { charterOf, ownZone, zonesPrefix, type Charter } from './charter.ts';
+import { charterOf, isPrivate, ownZone, type Charter } from './charter.ts';
+import { zonesPrefix } from './record-prefixes.ts';
 
 /**
  * The prefix of keys that exist while another zone is reachable. Each is attached to the lease which that zone holds in
@@ -82,7 +83,7 @@ type Records = Pick<StoreView, 'get'>;
 export function holdsHome(view: Records, namespace: string): HomeRight {
   const charter = charterOf(view);
   const self = ownZone(view);
-  if (charter === undefined || self === undefined) return 'no';
+  if (charter === undefined || self === undefined || isPrivate(view, namespace)) return 'no';
   const isConfirmed = view.get(confirmedKey) !== undefined;
   return homeRight({ self, charter, given: handoverRecord.read(view), isConfirmed }, namespace);
 }

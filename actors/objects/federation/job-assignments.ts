@@ -18,11 +18,12 @@ import type { Placement } from '../../kinds/skein/placement-fields.ts';
 import type { ObjectView } from '../objects.ts';
 import { parseObject } from '../store/object-codec.ts';
 import { objectKey, storeKey, storePrefix } from '../store/object-keys.ts';
-import { charterKey, charterOf, ownZone, spreadOf } from './charter.ts';
+import { charterKey, charterOf, entryOf, ownZone, spreadOf } from './charter.ts';
 import { runsElsewhere } from './mirror-origins.ts';
 import { isMirrorable } from './mirrored-kinds.ts';
 import { kindsReport } from './optional-kinds.ts';
-import { ALL_COUNTS_PREFIX, countsPrefix, readReport } from './zone-records.ts';
+import { countsPrefix, readReport } from './zone-records.ts';
+import { ALL_COUNTS_PREFIX } from './record-prefixes.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -120,8 +121,7 @@ export function wasPassedOn(
 ): boolean {
   const own = readAssignment(records, ownAssignmentKey(records, kind, workload));
   if (own?.id !== assignmentId(kind, workload) || own.zone === ownZone(records)) return false;
-  const { namespaces = {} } = charterOf(records) ?? {};
-  return kind === 'Job' || Object.hasOwn(namespaces, workload.metadata?.namespace ?? '');
+  return kind === 'Job' || entryOf(records, workload.metadata?.namespace ?? '') !== undefined;
 }
 
 export const jobKey = ({ metadata }: KubernetesObject): string =>

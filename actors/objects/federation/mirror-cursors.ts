@@ -7,8 +7,7 @@ import {
   type RecordValue,
   type StoreView,
 } from '../../../consensus/index.ts';
-
-import { zonesPrefix } from './charter.ts';
+import { zonesPrefix } from './record-prefixes.ts';
 
 export const cursorsPrefix = `${zonesPrefix}followed/`;
 export const syncedNamespacesPrefix = `${zonesPrefix}covered/`;

@@ -12,11 +12,10 @@ import type { StoreView } from '../../../consensus/index.ts';
 import type { ObjectKey } from '../../kinds/kinds.ts';
 import { storeKey } from '../store/object-keys.ts';
 import { mirrorModeOf } from './mirrored-kinds.ts';
-import { spreadOf, zonesPrefix } from './charter.ts';
+import { spreadOf } from './charter.ts';
 import { isWritingZone, primaryOfWorkload } from './primary-record.ts';
 import { deletedStatefulSets } from './writer-status.ts';
-
-export const originsPrefix = `${zonesPrefix}origins`;
+import { originsPrefix } from './record-prefixes.ts';
 
 /** The origin key of the mirrored object with this store key, such as `/registry/services/shop/web`. */
 export const originKey = (at: string): string => `${originsPrefix}${at}`;

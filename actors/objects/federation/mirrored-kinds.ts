@@ -44,7 +44,8 @@ export const namespaceOf = ({ kind, namespace, name }: ObjectKey): string =>
 
 /**
  * Whether a mirror replaces this local object without asking, because Skein created it: each zone creates some objects in
- * every namespace, and a zone may have ordered a certificate before the namespace was spread.
+ * every namespace, and a zone may have ordered a certificate before the namespace was spread. A zone's own Namespace
+ * gets this far only if it is not private.
  */
 export const yieldsToMirror = (
   { kind, name }: ObjectKey,

@@ -17,9 +17,8 @@ import {
   type Store,
   type StoreView,
 } from '../../../consensus/index.ts';
-import { ALL_COUNTS_PREFIX, countsPrefix, readReport } from './zone-records.ts';
-
-const REPORTS_RESOURCE = 'reports';
+import { countsPrefix, readReport } from './zone-records.ts';
+import { ALL_COUNTS_PREFIX, reportKey, REPORTS_RESOURCE } from './record-prefixes.ts';
 
 export interface NamespaceReport<T> {
   readonly key: (zone: string, namespace: string) => string;
@@ -36,8 +35,7 @@ export interface NamespaceReport<T> {
 export function namespaceReport<T>(name: string, schema: z.ZodType<T>): NamespaceReport<T> {
   const parsed = new WeakMap<KeyValue, T | undefined>();
   const pattern = new RegExp(`^${countsPrefix('[^/]+')}([^/]+)/${REPORTS_RESOURCE}/${name}$`);
-  const key: NamespaceReport<T>['key'] = (zone, namespace) =>
-    `${countsPrefix(zone)}${namespace}/${REPORTS_RESOURCE}/${name}`;
+  const key: NamespaceReport<T>['key'] = (zone, namespace) => reportKey(zone, namespace, name);
   return {
     key,
     namespaceOf: (at) => pattern.exec(at)?.[1],

@@ -7,13 +7,14 @@ import { storeKey } from '../store/object-keys.ts';
 import { spreadOf } from './charter.ts';
 import { readOrigin } from './mirror-origins.ts';
 import { namespaceReport, type NamespaceReport } from './namespace-reports.ts';
+import { ORIGINALS_REPORT } from './record-prefixes.ts';
 
 /**
  * A zone reports this from when it becomes the home zone until its objects have become mirrors. If it left the namespace
  * before, it would keep them as its own, and run its workloads a second time.
  */
 export const originalsReport: NamespaceReport<{ readonly hasOriginals: true }> = namespaceReport(
-  'originals',
+  ORIGINALS_REPORT,
   z.object({ hasOriginals: z.literal(true) }),
 );
 

@@ -8,8 +8,8 @@ import { z } from 'zod';
 import { defineRecords, type RecordValue, type StoreView } from '../../../consensus/index.ts';
 import { isObject } from '../../../runtime/index.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
-import { zonesPrefix } from './charter.ts';
 import type { ReachablePort } from './endpoint-reports.ts';
+import { zonesPrefix } from './record-prefixes.ts';
 
 /** The duty that reports this zone's endpoints, and allocates aliases for those of other zones. */
 export const SERVING_DUTY = 'zone-serving';

@@ -3,7 +3,7 @@
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ObjectKey, Stored } from '../../kinds/kinds.ts';
 import { termOf } from '../storage/geo-protocol.ts';
-import { charterOf, ownZone, spreadOf } from './charter.ts';
+import { entryIn, entryOf, ownZone, spreadOf } from './charter.ts';
 import type { Charter, ReplicatedClaim, PrimaryRecord, SpreadNamespace } from './charter.ts';
 import { areWritersStopped } from './move-phases.ts';
 
@@ -12,13 +12,10 @@ type Records = Pick<StoreView, 'get'>;
 export const primaryIn = (
   charter: Charter | undefined,
   namespace: string,
-): PrimaryRecord | undefined =>
-  charter !== undefined && Object.hasOwn(charter.namespaces, namespace)
-    ? charter.namespaces[namespace]!.writers
-    : undefined;
+): PrimaryRecord | undefined => entryIn(charter, namespace)?.writers;
 
 export const primaryOf = (records: Records, namespace: string): PrimaryRecord | undefined =>
-  primaryIn(charterOf(records), namespace);
+  entryOf(records, namespace)?.writers;
 
 export const replicatedClaim = (
   primary: PrimaryRecord | undefined,

@@ -9,8 +9,9 @@ import { z } from 'zod';
 import { defineRecords, type StoreView, type TypedRecord } from '../../../consensus/index.ts';
 import type { ObjectKey } from '../../kinds/kinds.ts';
 import { storeKey } from '../store/object-keys.ts';
-import { spreadOf, zonesPrefix } from './charter.ts';
+import { spreadOf } from './charter.ts';
 import { namespaceOf } from './mirrored-kinds.ts';
+import { zonesPrefix } from './record-prefixes.ts';
 
 type Records = Pick<StoreView, 'get'>;
 

@@ -5,7 +5,7 @@ import { defineRecords, type StoreView } from '../../../consensus/index.ts';
 import { isObject } from '../../../runtime/index.ts';
 import type { KubernetesObject, ObjectKey } from '../../kinds/kinds.ts';
 import { storeKey } from '../store/object-keys.ts';
-import { zonesPrefix } from './charter.ts';
+import { zonesPrefix } from './record-prefixes.ts';
 
 /** The key prefix of unreplicated writes, followed by the object's store key. */
 export const unreplicatedPrefix = `${zonesPrefix}late`;

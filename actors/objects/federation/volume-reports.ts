@@ -16,8 +16,9 @@ import {
 import type { KubernetesObject, Stored } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
 import { SELECTED_NODE } from '../storage/volume-claims.ts';
-import { charterKey, zonesPrefix } from './charter.ts';
-import { ALL_COUNTS_PREFIX, countsPrefix } from './zone-records.ts';
+import { charterKey } from './charter.ts';
+import { countsPrefix } from './zone-records.ts';
+import { ALL_COUNTS_PREFIX, zonesPrefix } from './record-prefixes.ts';
 
 type Claim = Stored<'PersistentVolumeClaim'>;
 type Records = Pick<StoreView, 'get' | 'range'>;

@@ -12,9 +12,18 @@ export const zoneQuery = z.object({
   /**
    * `failover` is about the zone, `budget` about a PodDisruptionBudget, `metrics` about an autoscaler's pods,
    * `volumes` about a standby's snapshots, and `readiness` about the capacity and images for a failover. `holds` passes
-   * `request` on to the proxies of the zone.
+   * `request` on to the proxies of the zone. `spread` asks whether the zone would refuse a spread from the home zone `name`.
    */
-  query: z.enum(['failover', 'budget', 'metrics', 'volumes', 'schedule', 'readiness', 'holds']),
+  query: z.enum([
+    'failover',
+    'budget',
+    'metrics',
+    'volumes',
+    'schedule',
+    'readiness',
+    'holds',
+    'spread',
+  ]),
   request: z.unknown().optional(),
   /** `schedule` asks for a vote that the home zone of this term may trigger the CronJobs that are due at this time. */
   term: z.int().optional(),
@@ -64,6 +73,9 @@ export async function queryZones<T>(
     missing: without(false),
   };
 }
+
+/** The response to the query `spread`. */
+export const spreadResponse = z.object({ isRefused: z.boolean() });
 
 const zoneNames = z.array(z.string().max(253)).max(64);
 

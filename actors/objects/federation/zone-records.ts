@@ -11,7 +11,8 @@ import {
   type RecordValue,
   type StoreView,
 } from '../../../consensus/index.ts';
-import { ownZone, zonesPrefix } from './charter.ts';
+import { ownZone } from './charter.ts';
+import { ALL_COUNTS_PREFIX, zonesPrefix } from './record-prefixes.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -78,7 +79,6 @@ const zoneCountsSchema = z.object({
 });
 export type ZoneCounts = RecordValue<typeof zoneCountsSchema>;
 
-export const ALL_COUNTS_PREFIX = `${zonesPrefix}counts/`;
 export const countsPrefix = (zone: string): string => `${ALL_COUNTS_PREFIX}${zone}/`;
 export const countsKey = (zone: string, name: SpreadName): string =>
   `${countsPrefix(zone)}${pathOf(name)}`;

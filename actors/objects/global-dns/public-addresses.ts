@@ -13,12 +13,12 @@ import { isIpAddress } from '../../values/ip-addresses.ts';
 import { charterOf, charterRecord, spreadOf } from '../federation/charter.ts';
 import { namespaceReport, reportedName } from '../federation/namespace-reports.ts';
 import type { NamespaceReport } from '../federation/namespace-reports.ts';
-import { ALL_COUNTS_PREFIX } from '../federation/zone-records.ts';
 import { GATEWAY_KINDS } from '../ingress/gateway/gateway-kinds.ts';
 import type { ObjectView } from '../objects.ts';
 import { DETECTED_KEY, isPrivate, publicAddressesOf } from '../routing/machine-ports.ts';
 import { interleave } from './interleave.ts';
 import { PROBE_PATH } from './delegated-domain.ts';
+import { ALL_COUNTS_PREFIX } from '../federation/record-prefixes.ts';
 
 const KINDS: readonly KindId[] = ['Ingress', 'Service', GATEWAY_KINDS.Gateway];
 const ADDRESSES_LIMIT = ENDPOINTS_LIMIT * PUBLIC_ADDRESSES_LIMIT;

@@ -10,6 +10,7 @@ import { answerMetrics } from '../../zone/replication/autoscaling/target-measure
 import type { RunningPeer } from '../feature.ts';
 import { castScheduleVote } from '../../zone/federation/jobs/schedule-votes.ts';
 import { lagHere } from '../../resources/federation/move-resource.ts';
+import { wouldRefuse } from '../../resources/federation/spread-check-resource.ts';
 import { readinessHere } from '../../resources/protection/forecast-facts.ts';
 
 const BARRIER_TIMEOUT_MS = 2_000;
@@ -39,11 +40,13 @@ export function createQueryAnswerer({
       return {
         vote: await castScheduleVote(store, from, { namespace, term, dueMs }, clock.wallMs()),
       };
-    if (query.query !== 'failover' && !otherZonesOf(records, namespace).includes(from))
-      return undefined;
+    const isAboutZone = query.query === 'failover' || query.query === 'spread';
+    if (!isAboutZone && !otherZonesOf(records, namespace).includes(from)) return undefined;
     // Without a quorum, this zone's view of its pods may be long outdated.
     if (!(await store.barrier(BARRIER_TIMEOUT_MS)).ok) return undefined;
     if (query.query === 'failover') return failover();
+    if (query.query === 'spread')
+      return { isRefused: wouldRefuse(objects.view, records, { namespace, home: name }) };
     if (query.query === 'volumes') return lagHere(parts, clock, namespace);
     if (query.query === 'readiness') return readinessHere(objects.view, records, namespace);
     if (query.query === 'metrics') {

@@ -5,6 +5,7 @@ import type { ExtraResource } from '../../api/extra-resources.ts';
 import type { PeerParts } from '../../resources/peer-parts.ts';
 import { evacuations } from '../../resources/federation/evacuation-resource.ts';
 import { zones, zoneFederations } from '../../resources/federation/zone-resource.ts';
+import { spreadChecks } from '../../resources/federation/spread-check-resource.ts';
 import { acceptances } from '../../resources/federation/acceptance-resource.ts';
 import { unreplicatedWriteResource } from '../../resources/federation/unreplicated-writes-resource.ts';
 import { zoneChanges } from '../../resources/federation/zone-change-resource.ts';
@@ -36,6 +37,6 @@ export function federationResources(
   const { clock, zoneName } = host;
   const ownStatus = () => zoneStatusOf(deps.mesh, deps.store, zoneName());
   const ports = { ...deps, clock, zone: zoneName(), ownStatus, federate: host.federate };
-  const ofCharter = [zones(ports), zoneFederations(ports), zoneChanges(deps)];
+  const ofCharter = [zones(ports), zoneFederations(ports), zoneChanges(deps), spreadChecks(ports)];
   return [...ofCharter, evacuations(ports), acceptances(ports), unreplicatedWriteResource(ports)];
 }

@@ -1,5 +1,7 @@
 // Computes this zone's capacity offer for a spread workload, with the scheduler's view of this peer's replica.
 
+import { SkeinError } from '../../../runtime/index.ts';
+import { isPrivate } from '../../objects/federation/charter.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { isPodActive } from '../../kinds/pod/pod-status.ts';
 import { selectorOf } from '../../kinds/values/label-selectors.ts';
@@ -16,7 +18,7 @@ import {
 /** Applying a whole application causes many requests at once, so one snapshot serves them all. */
 const SNAPSHOT_TTL_MS = 1_000;
 
-/** The template may come from another zone. The returned function throws if it is malformed. */
+/** The template may come from another zone. The returned function throws if it is malformed, or of a private namespace. */
 export function createOffers(deps: SnapshotDependencies): (request: OfferRequest) => Offer {
   const { clock, objects } = deps;
   let last: { readonly picture: ClusterView; readonly atMs: number } | undefined;
@@ -29,6 +31,8 @@ export function createOffers(deps: SnapshotDependencies): (request: OfferRequest
     return last.picture;
   };
   return ({ namespace, name, template, count }) => {
+    if (isPrivate(deps.store.view, namespace))
+      throw new SkeinError('forbidden', `namespace ${namespace} is private in this zone`);
     const { metadata, spec } = template as Pick<Pod, 'metadata' | 'spec'>;
     const pod = { metadata: { ...metadata, name, namespace }, ...(spec && { spec }) };
     const { view } = objects;

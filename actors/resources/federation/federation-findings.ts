@@ -5,7 +5,14 @@ import type { ZoneObservation } from '../../../mesh/index.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { inactiveValues } from '../../kinds/skein/placement-confirmation.ts';
 import type { FederationProblem } from '../../node/health/examination.ts';
-import { charterOf, spreadOf } from '../../objects/federation/charter.ts';
+import {
+  charterOf,
+  entryIn,
+  ownZone,
+  refusingZones,
+  spreadOf,
+} from '../../objects/federation/charter.ts';
+import { describeRefusal } from '../../objects/federation/private-namespaces.ts';
 import {
   protectionOf,
   takeoverText,
@@ -66,6 +73,21 @@ function replicationFindings(
     found.push({ ...about, check: 'takeover', severity: 'fault', sentence, remedy });
   }
   return found;
+}
+
+/** The refusal is a fault of the spread. The zone that refuses has lost nothing. */
+function refusalFindings(
+  records: Pick<StoreView, 'get'>,
+  namespace: string,
+): readonly FederationProblem[] {
+  const { home = '' } = entryIn(charterOf(records), namespace) ?? {};
+  const isAffected = home === ownZone(records) || spreadOf(records, namespace) !== undefined;
+  return refusingZones(records, namespace).map((zone) => ({
+    check: 'zones',
+    severity: isAffected ? 'fault' : 'note',
+    about: namespace,
+    ...describeRefusal(namespace, zone, home),
+  }));
 }
 
 /** A rollback after a restore has a check of its own. */
@@ -149,6 +171,7 @@ export function federationFindings(
     ...outages,
     ...divergenceFindings(records, zones),
     ...inactive,
+    ...spread.flatMap((one) => refusalFindings(records, one)),
     ...spread.flatMap((one) => heldObjectFindings(records, one)),
     ...spread.flatMap((one) => replicationFindings(view, records, one, wallMs)),
   ];

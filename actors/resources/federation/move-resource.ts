@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { levelOf, levelWith } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
-import { charterOf, ownZone } from '../../objects/federation/charter.ts';
+import { zonesAmong, charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { Charter, PrimaryRecord } from '../../objects/federation/charter.ts';
 import {
   failoverTarget,
@@ -181,8 +181,8 @@ export function withMove(
     );
   }
   if (to === primary.zone) return after({ type: 'cancel' });
-  const { zones = Object.keys(charter.zones), leaving = [] } = charter.namespaces[namespace]!;
-  const known = zones.filter((zone) => !charter.zones[zone]?.isWitness && !leaving.includes(zone));
+  const shared = charter.namespaces[namespace]!;
+  const known = zonesAmong(charter, shared).filter((zone) => !shared.leaving?.includes(zone));
   if (!known.includes(to))
     return invalid(`namespace ${namespace} has no zone "${to}": its zones are ${known.join(', ')}`);
   if (failover) return after({ type: 'force', to });
@@ -310,11 +310,12 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
     handler: async ({ verb, name, body }) => {
       if (verb === 'get') return respond(name);
       if (verb === 'list') {
-        const all = Object.entries(charterOf(store.view)?.namespaces ?? {});
+        const all = Object.keys(charterOf(store.view)?.namespaces ?? {});
         const items = await Promise.all(
-          all.flatMap(([namespace, { writers: primary }]) =>
-            primary ? moveObject(deps, namespace, primary, lagIn) : [],
-          ),
+          all.flatMap((namespace) => {
+            const primary = primaryOf(store.view, namespace);
+            return primary ? moveObject(deps, namespace, primary, lagIn) : [];
+          }),
         );
         return reply({ kind: 'MoveList', apiVersion, metadata: {}, items });
       }

@@ -7,6 +7,7 @@ import type {
   GrowthSettings,
   Move,
   MoveRequest,
+  SpreadCheck,
   UnreplicatedWrite,
   ZoneChange,
   ZoneObject,
@@ -30,6 +31,10 @@ export const zoneResources = (send: SendJson) => ({
   >(send, 'ZoneChange', 'zonechanges'),
   evacuations: skeinCollection<Evacuation>(send, 'Evacuation', 'evacuations'),
   moves: skeinCollection<Move, Named & { readonly spec: MoveRequest }>(send, 'Move', 'moves'),
+  spreadChecks: skeinCollection<
+    SpreadCheck,
+    Named & { readonly spec: { readonly zones: readonly string[] } }
+  >(send, 'SpreadCheck', 'spreadchecks'),
   acceptances: skeinCollection<Named>(send, 'Acceptance', 'acceptances'),
   lateEdits: skeinCollection<UnreplicatedWrite>(send, 'LateEdit', 'lateedits'),
   growthSettings: skeinCollection<GrowthSettings>(send, 'GrowthSettings', 'growthsettings'),

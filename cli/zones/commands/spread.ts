@@ -28,7 +28,9 @@ export const spreadCommand: Command = {
       help: 'where the next replica goes: cheapest, even, or order as in --over',
     },
     ...Object.fromEntries(SETTINGS.map(({ name, flag }) => [name, flag])),
-    adopt: { help: "replace the other zones' own objects of the same names" },
+    adopt: {
+      help: 'replace objects of the same names in zones that have shared their own namespace',
+    },
     ...leaveDataFlag,
     'no-admins': { help: 'give administrators of the other zones no rights in it' },
   },

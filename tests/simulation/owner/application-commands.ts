@@ -1,5 +1,6 @@
 // The owner's commands for applications and their claims. The first argument is the application.
 
+import { spreadEverywhere } from './sharing.ts';
 import {
   claimManifest,
   claimNameOf,
@@ -40,7 +41,7 @@ const finishUndeletion: OwnerCommand = async (owner, { args: [app = ''], zone })
     apps.set(app, hasNoCopy ? 'absent' : 'created');
   const [, advice] =
     /(?:first run|Run) `?skein ((?:move|spread) (?:[\w -]|,\b)+)/.exec(output) ?? [];
-  if (advice !== undefined) await laptop.skein(zone, advice);
+  if (advice !== undefined) await spreadEverywhere(laptop, zone, advice);
   return isOver;
 };
 
@@ -112,7 +113,7 @@ const startOver: OwnerCommand = async (owner, { args: [how] }) => {
   const zone = await chooseZone();
   for (const app of how === 'undelete' ? apps.keys() : [])
     await undelete(owner, { args: [app], zone });
-  if (!(await laptop.skein(zone, `spread ${NAMESPACE}`)))
+  if (!(await spreadEverywhere(laptop, zone, `spread ${NAMESPACE}`)))
     undoSteps.add(`skein spread ${NAMESPACE}`);
   for (const app of apps.keys()) await apply(owner, { args: [app], zone });
   return true;

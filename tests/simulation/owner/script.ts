@@ -1,5 +1,6 @@
 // What the owner does in a run: sets the applications up, performs the steps, and then expects everything to recover.
 
+import { followSharingRemedies } from './sharing.ts';
 import { APPLICATION_COMMANDS } from './application-commands.ts';
 import { claimNameOf, NAMESPACE } from './applications.ts';
 import { readMove, readZones } from './cluster-views.ts';
@@ -114,7 +115,9 @@ async function acceptEmptyClaims({
 async function resolveConflicts({ world, laptop, chooseZone }: Owner): Promise<void> {
   const zone = await chooseZone();
   const remedy = `spread ${NAMESPACE} --adopt`;
-  if (!(await laptop.run(zone, 'doctor')).output.includes(remedy)) return;
+  const { output: findings } = await laptop.run(zone, 'doctor');
+  await followSharingRemedies(findings, laptop.run);
+  if (!findings.includes(remedy)) return;
   const { output } = await laptop.run(zone, remedy);
   if (output.includes(remedy)) world.fail('down', `the remedy has left a conflict: ${output}`);
 }

@@ -21,6 +21,12 @@ const plain =
   (lineOf: (...args: readonly string[]) => string): OwnerCommand =>
   ({ laptop }, { args, zone }) =>
     laptop.skein(zone, lineOf(...args));
+import { spreadEverywhere } from './sharing.ts';
+
+const spreading =
+  (lineOf: (...args: readonly string[]) => string): OwnerCommand =>
+  ({ laptop }, { args, zone }) =>
+    spreadEverywhere(laptop, zone, lineOf(...args));
 
 /** `skein VERB MACHINE`, sent to the machine's zone. */
 const onMachine =
@@ -150,10 +156,10 @@ export const ZONE_COMMANDS: Readonly<Record<string, OwnerCommand>> = {
   failover: failOver,
   evacuate,
   open: plain((zone) => `zones open ${zone}`),
-  spread: plain((zones) => `spread ${NAMESPACE} --over ${zones}`),
+  spread: spreading((zones) => `spread ${NAMESPACE} --over ${zones}`),
   unspread: plain(() => 'delete placement placement'),
-  goal: plain((goal) => `protect ${NAMESPACE} --survive ${goal} --timeout 20s`),
-  writers: plain((mode) => `spread ${NAMESPACE} --single-writers ${mode}`),
+  goal: spreading((goal) => `protect ${NAMESPACE} --survive ${goal} --timeout 20s`),
+  writers: spreading((mode) => `spread ${NAMESPACE} --single-writers ${mode}`),
   cordon: onMachine('cordon'),
   drain: onMachine('drain'),
   uncordon: onMachine('uncordon'),

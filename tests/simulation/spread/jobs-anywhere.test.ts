@@ -1,7 +1,6 @@
 // `jobs: anywhere` with whole peers in three zones. Each test ends with the verdict of the checker in job-zones.ts.
 
 import assert from 'node:assert/strict';
-import { ALL_COUNTS_PREFIX } from '../../../actors/objects/federation/zone-records.ts';
 import { stoppingWith } from '../../../actors/zone/federation/distribution/stopping-workloads.ts';
 import { explainRemoteJob } from '../../../actors/zone/federation/jobs/job-explanation.ts';
 import { prefixEnd } from '../../../consensus/index.ts';
@@ -9,6 +8,7 @@ import { runJobStorm } from '../jobs/job-storm.ts';
 import { CRON_JOBS, cronJob, jobSpec, openJobZones, type JobZones } from '../jobs/job-zones.ts';
 import { CLAIMS, claimSpec, JOBS, PLACEMENTS } from '../zones/shop.ts';
 import { ZONES } from '../zones/three-zones.ts';
+import { ALL_COUNTS_PREFIX } from '../../../actors/objects/federation/record-prefixes.ts';
 
 describe('Jobs in a storm', () => {
   it('start once and in one zone, with the faults of seed 1', async () => {

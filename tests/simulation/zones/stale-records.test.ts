@@ -1,8 +1,9 @@
 // Records that are keyed by a name end with their object, and never apply to a later one of that name.
 
 import assert from 'node:assert/strict';
-import { spreadOf, zonesPrefix } from '../../../actors/objects/federation/charter.ts';
+import { spreadOf } from '../../../actors/objects/federation/charter.ts';
 import { originKey } from '../../../actors/objects/federation/mirror-origins.ts';
+import { zonesPrefix } from '../../../actors/objects/federation/record-prefixes.ts';
 import { acceptedKey } from '../../../actors/zone/federation/mirroring/mirror-conflict.ts';
 import { rangeOf } from '../../../actors/zone/federation/mirroring/published-keys.ts';
 import { APPS, job, JOBS, openShop, PLACEMENTS, workload, type Shop } from './shop.ts';

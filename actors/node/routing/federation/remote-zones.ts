@@ -3,12 +3,13 @@
 import { prefixEnd, watchAlways, type Store } from '../../../../consensus/index.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
-import { charterKey, spreadOf, zonesPrefix } from '../../../objects/federation/charter.ts';
+import { charterKey, spreadOf } from '../../../objects/federation/charter.ts';
 import { serviceRecordOf } from '../../../objects/federation/endpoint-reports.ts';
 import type { EndpointReport } from '../../../objects/federation/endpoint-reports.ts';
 import { localSlices } from '../../../objects/federation/local-endpoints.ts';
 import { aliasesOf, serviceOfRecord } from '../../../objects/federation/pod-aliases.ts';
 import type { PodAlias } from '../../../objects/federation/pod-aliases.ts';
+import { zonesPrefix } from '../../../objects/federation/record-prefixes.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { addressKey } from '../../../objects/routing/service-addresses.ts';
 

@@ -6,8 +6,9 @@
 
 import { prefixEnd, type Operation, type StoreView } from '../../../../consensus/index.ts';
 import type { KindName, KubernetesObject, Stored } from '../../../kinds/kinds.ts';
-import { charterOf, zonesPrefix, type Charter } from '../../../objects/federation/charter.ts';
+import { charterOf, type Charter } from '../../../objects/federation/charter.ts';
 import { primaryIn, replicatedClaim } from '../../../objects/federation/primary-record.ts';
+import { zonesPrefix } from '../../../objects/federation/record-prefixes.ts';
 import { loadedImageRecords } from '../../../objects/images/loaded-images.ts';
 import { withPendingRestore } from '../../../objects/storage/pending-restore.ts';
 import { unbound } from '../../../objects/storage/volume-claims.ts';

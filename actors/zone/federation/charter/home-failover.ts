@@ -47,7 +47,7 @@ function successorOf(
   for (const zone of allowed ?? Object.keys(zones)) {
     const { isWitness, isDrained } = zones[zone] ?? { isWitness: true };
     const at = new Map(Object.entries(followed.get(zone) ?? {})).get(home);
-    if (zone === home || isWitness || isDrained) continue;
+    if (zone === home || isWitness || isDrained || shared.refusedBy?.includes(zone)) continue;
     if (at?.namespaces.includes(namespace) !== true) continue;
     if (!qualifies(at.terms?.[namespace] ?? shared.term, shared)) continue;
     if (furthest === undefined || isFurther(at, furthest.at)) furthest = { zone, at };
@@ -106,7 +106,9 @@ function lastResort(
     writers?.zone,
     writers?.move?.to,
     writers?.standby,
-  ].find((zone) => zone !== undefined && Object.hasOwn(remaining.zones, zone));
+  ]
+    .filter((zone) => zone !== undefined)
+    .find((zone) => Object.hasOwn(remaining.zones, zone) && !shared.refusedBy?.includes(zone));
 }
 
 /**

@@ -7,9 +7,10 @@ import {
   type StoreView,
 } from '../../../../consensus/index.ts';
 import { hasReason } from '../../../../runtime/index.ts';
-import { ownZone, zonesPrefix, type Charter } from '../../../objects/federation/charter.ts';
+import { ownZone, type Charter } from '../../../objects/federation/charter.ts';
 import { primaryIn } from '../../../objects/federation/primary-record.ts';
 import { areWritersStopped } from '../../../objects/federation/move-phases.ts';
+import { zonesPrefix } from '../../../objects/federation/record-prefixes.ts';
 
 export const WRITER_RECORDS_PREFIX = `${zonesPrefix}writers/`;
 

@@ -27,7 +27,6 @@ import {
   charterRecord,
   charterSchema,
   ownZone,
-  zonesPrefix,
   type Charter,
 } from '../../../objects/federation/charter.ts';
 import {
@@ -35,6 +34,7 @@ import {
   unreachableKey,
   unreachablePrefix,
 } from '../../../objects/federation/home-zone.ts';
+import { zonesPrefix } from '../../../objects/federation/record-prefixes.ts';
 import { compareCharters, type CharterStamp } from './lineage.ts';
 import { NOT_FENCED, takeoverConditions } from './takeover-rule.ts';
 

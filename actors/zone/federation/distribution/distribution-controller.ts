@@ -11,7 +11,6 @@ import {
   charterKey,
   charterOf,
   spreadOf,
-  zonesPrefix,
   type Spread,
 } from '../../../objects/federation/charter.ts';
 import { templateClaims } from '../../../objects/federation/template-claims.ts';
@@ -26,6 +25,7 @@ import {
   spreadNameOf,
 } from '../../../objects/federation/zone-records.ts';
 import type { SpreadName, ReplicaDistribution } from '../../../objects/federation/zone-records.ts';
+import { zonesPrefix } from '../../../objects/federation/record-prefixes.ts';
 import type { Controller, Moment, Note, Plan } from '../../duties/controller.ts';
 import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
 import { waitsAfter, withoutFailedGrowth } from './growth-waits.ts';

@@ -1,11 +1,11 @@
 // Write rules for the records of replica distribution: which duty may write which record.
 
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
-import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import {
   distributionPrefix,
   failoverStatesPrefix,
 } from '../../../objects/federation/zone-records.ts';
+import { zonesPrefix } from '../../../objects/federation/record-prefixes.ts';
 import { REPORTS_DUTY } from '../mirroring/report-controller.ts';
 import { RUN_ONCE_DUTY, savedStatusPrefix } from './run-once-status.ts';
 import { WRITERS_DUTY } from '../writers/namespace-step.ts';

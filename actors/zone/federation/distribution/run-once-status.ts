@@ -18,11 +18,10 @@ import {
 import { timestamp } from '../../../kinds/meta/meta.ts';
 import { checkAgainstSchema } from '../../../kinds/schema/schema-validation.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import { charterKey, ownZone, spreadOf, zonesPrefix } from '../../../objects/federation/charter.ts';
+import { charterKey, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { parseAssignmentKey } from '../../../objects/federation/job-assignments.ts';
 import { isDerived } from '../../../objects/federation/mirrored-kinds.ts';
-import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
 import {
   runningZone,
   RUNS_IN,
@@ -30,12 +29,16 @@ import {
   zoneUnreachableCondition,
 } from '../../../objects/federation/run-once-zones.ts';
 import {
-  ALL_COUNTS_PREFIX,
   countsPrefix,
   failoverStatesPrefix,
   readReport,
   updateRecord,
 } from '../../../objects/federation/zone-records.ts';
+import {
+  ALL_COUNTS_PREFIX,
+  originsPrefix,
+  zonesPrefix,
+} from '../../../objects/federation/record-prefixes.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';

@@ -11,7 +11,7 @@ import {
   servicesOfChange,
   slicesOfService,
 } from '../../../objects/routing/service-slices.ts';
-import { charterKey, ownZone, spreadOf, zonesPrefix } from '../../../objects/federation/charter.ts';
+import { charterKey, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { listeningPortsOf } from '../../../kinds/pod/listening-ports.ts';
 import { reportEndpoints } from '../../../objects/federation/endpoint-reports.ts';
@@ -26,6 +26,7 @@ import { creationOf, hasVolume, isEphemeral } from '../../../objects/federation/
 import type { VolumeReport } from '../../../objects/federation/volume-reports.ts';
 import { replicatedClaim, primaryOf } from '../../../objects/federation/primary-record.ts';
 import { countsPrefix, type ZoneCounts } from '../../../objects/federation/zone-records.ts';
+import { zonesPrefix } from '../../../objects/federation/record-prefixes.ts';
 import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 import { planAliases } from './pod-alias-plan.ts';
 

@@ -5,12 +5,7 @@
 
 import { z } from 'zod';
 import { unchangedKey, type Store, type StoreView } from '../../../../consensus/index.ts';
-import {
-  charterKey,
-  charterOf,
-  ownZone,
-  zonesPrefix,
-} from '../../../objects/federation/charter.ts';
+import { charterKey, charterOf, ownZone } from '../../../objects/federation/charter.ts';
 import {
   queryZones,
   type ZoneQueryDependencies,
@@ -18,6 +13,7 @@ import {
 import { readReport, updateRecord } from '../../../objects/federation/zone-records.ts';
 import type { RecordRule } from '../../../objects/store/proposed-writes.ts';
 import { isQuorum } from '../../../objects/federation/quorum.ts';
+import { zonesPrefix } from '../../../objects/federation/record-prefixes.ts';
 
 /** How long the outcome of a ballot is reused, before the zones are asked again. */
 const BALLOT_RETRY_MS = 5_000;

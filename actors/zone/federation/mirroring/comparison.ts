@@ -8,7 +8,8 @@ import type { KindId, KubernetesObject, ObjectKey } from '../../../kinds/kinds.t
 import type { ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { isOptionalKind, yieldsToMirror } from '../../../objects/federation/mirrored-kinds.ts';
-import { originsPrefix, readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { originsPrefix } from '../../../objects/federation/record-prefixes.ts';
 import { isExpiringJob } from './missing-objects.ts';
 import { prefixesOf, rangeOf } from './published-keys.ts';
 

@@ -13,14 +13,11 @@ import {
   isMirrorable,
   RUNS_ONCE,
 } from '../../../objects/federation/mirrored-kinds.ts';
-import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import { storeKey, storePrefix } from '../../../objects/store/object-keys.ts';
 import { formatOrigin, originKey, readOrigin } from '../../../objects/federation/mirror-origins.ts';
+import { takenPrefix } from '../../../objects/federation/record-prefixes.ts';
 import type { Change } from './change-stream.ts';
 import { rangeOf } from './published-keys.ts';
-
-/** Records from which zone this zone took over a namespace, and how far it had mirrored that zone by then. */
-export const takenPrefix = `${zonesPrefix}taken/`;
 
 type Records = Pick<StoreView, 'get'>;
 

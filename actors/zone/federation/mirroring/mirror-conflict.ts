@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { defineRecords, type RecordValue, type StoreView } from '../../../../consensus/index.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
-import { zonesPrefix } from '../../../objects/federation/charter.ts';
 import type { Change } from './change-stream.ts';
+import { zonesPrefix } from '../../../objects/federation/record-prefixes.ts';
 
 /** Names to show to users, at most `NAMES_LIMIT` of them. */
 const nameListSchema = z.object({ names: z.array(z.string()), count: z.number() });

@@ -18,7 +18,6 @@ import {
 import { charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import {
   formatOrigin,
-  originsPrefix,
   readOrigin,
   runsElsewhere,
 } from '../../../objects/federation/mirror-origins.ts';
@@ -26,6 +25,7 @@ import { assignmentOf, HOME_ZONE } from '../../../objects/federation/job-assignm
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { runningZone } from '../../../objects/federation/run-once-zones.ts';
 import { primaryOfWorkload } from '../../../objects/federation/primary-record.ts';
+import { originsPrefix } from '../../../objects/federation/record-prefixes.ts';
 import type { Change } from './change-stream.ts';
 import { takenChange, type FormerHome } from './former-home.ts';
 import { expiredUnreplicatedWrites } from './unreplicated-writes.ts';

@@ -19,12 +19,13 @@ import { withStatusOf } from '../../../objects/store/proposed-writes.ts';
 import { formatObjectKey, parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { primaryOfWorkload } from '../../../objects/federation/primary-record.ts';
 import { networkOf } from '../../../objects/routing/zone-network.ts';
-import { ownZone } from '../../../objects/federation/charter.ts';
+import { isPrivate, ownZone } from '../../../objects/federation/charter.ts';
 import { deletedUids } from '../../../objects/federation/deletion-records.ts';
 import { assignmentOf } from '../../../objects/federation/job-assignments.ts';
 import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
 import {
   isOptionalKind,
+  namespaceOf,
   RUNS_ONCE,
   yieldsToMirror,
 } from '../../../objects/federation/mirrored-kinds.ts';
@@ -32,6 +33,7 @@ import { formatOrigin, originKey, readOrigin } from '../../../objects/federation
 import type { MirrorOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { withExternalAddresses } from './external-endpoints.ts';
 import { mirrorOf } from './mirrored-object.ts';
+import { withSecurityFloor } from './security-floor.ts';
 import type { Change } from './change-stream.ts';
 
 /** Why this zone may remove its copy of an object. Removing a copy deletes nothing in any other zone. */
@@ -78,6 +80,9 @@ export function stepOf(here: MirrorContext, change: MirrorChange): MirrorStep | 
   const present: KubernetesObject | undefined = here.view.get(kind, namespace, name);
   const origin = readOrigin(here.records, change.key);
   if (change.value === undefined) return goneStep(here, key, change, present, origin);
+  // The namespace may have been created here since the change arrived.
+  if (isPrivate(here.records, namespaceOf(key)))
+    return `this zone has its own Namespace ${namespaceOf(key)}`;
   if (isOptionalKind(kind) && mirrorModeIn(here.records, kind, namespace) === 'own') {
     return `this zone does not mirror ${kind}`;
   }
@@ -250,11 +255,12 @@ function updateStep(
   const assigned =
     assignmentOf(here.records, kind, present)?.zone ?? primaryOfWorkload(here.records, key)?.zone;
   const isRunHere = assigned === undefined ? isActedOnHere : assigned === ownZone(here.records);
+  const isJoining = kind === 'Namespace' && readOrigin(here.records, storeKey) === undefined;
   const mirror = mirrorOf(
     here.view.kinds(),
     kind,
     isRunHere ? withStatus(original, status) : original,
-    present,
+    isJoining ? withSecurityFloor(present, original) : present,
   );
   if (typeof mirror === 'string') return mirror;
   const { uid } = original.metadata ?? {};

@@ -14,6 +14,8 @@ import type { ServedKind, ServedKinds } from '../../../kinds/served-kinds.ts';
 import { prepareCreateOf } from '../../../kinds/write-preparation.ts';
 import { mirrorModeOf } from '../../../objects/federation/mirrored-kinds.ts';
 import { PREVIOUS_CLASSES } from '../../../kinds/core/previous-classes.ts';
+import { SHARE_WITH } from '../../../objects/federation/private-namespaces.ts';
+import { raiseToFloor, SECURITY_FLOOR } from './security-floor.ts';
 
 /** The annotations that each zone's own controllers write, which are not mirrored. */
 const OWN_ANNOTATIONS = [
@@ -23,6 +25,7 @@ const OWN_ANNOTATIONS = [
   'volume.beta.kubernetes.io/storage-provisioner',
   VIRTUAL_IP_ADDRESSES,
   PREVIOUS_CLASSES,
+  SECURITY_FLOOR,
 ];
 const isOwn = ([name]: readonly [string, string]): boolean =>
   OWN_ANNOTATIONS.some((prefix) => name.startsWith(prefix));
@@ -34,7 +37,7 @@ function annotationsOf(
   here: Annotations = {},
 ): Annotations | undefined {
   const all = [
-    ...Object.entries(original).filter((one) => !isOwn(one)),
+    ...Object.entries(original).filter((one) => !isOwn(one) && one[0] !== SHARE_WITH),
     ...Object.entries(here).filter(isOwn),
   ];
   return all.length === 0 ? undefined : Object.fromEntries(all);
@@ -150,7 +153,8 @@ export function mirrorOf(
   original: KubernetesObject,
   here: KubernetesObject | undefined,
 ): ObjectTypes[KindId] | string {
-  const metadata = metadataOf(original.metadata ?? {}, here?.metadata ?? {});
+  const merged = metadataOf(original.metadata ?? {}, here?.metadata ?? {});
+  const metadata = kind === 'Namespace' ? raiseToFloor(merged, here?.metadata ?? {}) : merged;
   // No controller in this zone acts on the object, so it is stored only for display.
   if (mirrorModeOf(kind) === 'home') return { ...original, metadata };
   const form = formOf(kinds, kind, original);

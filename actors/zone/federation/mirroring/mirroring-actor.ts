@@ -16,12 +16,18 @@ import {
 import { cursorRecords, syncedNamespacesOf } from '../../../objects/federation/mirror-cursors.ts';
 import type { ObjectChange, Objects } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
-import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
-import { charterKey, ownZone } from '../../../objects/federation/charter.ts';
-import { deletionsPrefix } from '../../../objects/federation/deletion-records.ts';
+import { namespaceOf, RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
+import {
+  charterKey,
+  charterOf,
+  entryIn,
+  isPrivate,
+  ownZone,
+} from '../../../objects/federation/charter.ts';
 import { kindsReport } from '../../../objects/federation/optional-kinds.ts';
 import { countsPrefix } from '../../../objects/federation/zone-records.ts';
 import { originKey } from '../../../objects/federation/mirror-origins.ts';
+import { deletionsPrefix } from '../../../objects/federation/record-prefixes.ts';
 import {
   WORK_SUPERVISION,
   workName,
@@ -71,8 +77,8 @@ interface MirroringState extends MirroringArguments {
   readonly followed: Map<string, Subscription>;
   /** The number of consecutive failures, by zone. */
   readonly failures: Map<string, number>;
-  /** The version of the charter under which the streams were opened. */
-  charter: number;
+  /** The result of `sharingOf` when the streams were opened. */
+  sharing: string;
   readonly cleanup: ReconcileLoop;
   readonly unsubscribe: () => void;
 }
@@ -120,13 +126,19 @@ function open(state: MirroringState, zone: string, ctx: MirroringContext): void 
   );
 }
 
+/** What determines the namespaces that are published and accepted: the charter, and the private namespaces. */
+function sharingOf(records: Store['view']): string {
+  const spread = Object.keys(charterOf(records)?.namespaces ?? {});
+  const revision = records.get(charterKey)?.modRevision ?? 0;
+  return [revision, ...spread.filter((namespace) => isPrivate(records, namespace))].join();
+}
+
 function reconcileStreams(state: MirroringState, ctx: MirroringContext): void {
   const { store, federation, followed } = state;
-  const charter = store.view.get(charterKey)?.modRevision ?? 0;
-  if (charter !== state.charter) {
-    // The charter determines what is published and accepted, so the streams are reopened.
+  const sharing = sharingOf(store.view);
+  if (sharing !== state.sharing) {
     for (const { stop } of followed.values()) stop();
-    state.charter = charter;
+    state.sharing = sharing;
     state.cleanup.wake();
   }
   for (const { name, isReachable } of federation.zones()) {
@@ -189,15 +201,21 @@ function scheduleReopening(
 
 const mirroringActor: Actor<MirroringMessage, MirroringState, MirroringArguments> = {
   start: (args, ctx) => {
-    const { store, federation } = args;
+    const { store, objects, federation } = args;
     const notify = (): void => ctx.self.tell(CHECK);
-    const stops = [whileFederated(store).watch(notify), federation.onZones(notify)];
+    const stops = [
+      whileFederated(store).watch(notify),
+      federation.onZones(notify),
+      objects.view.watch(['Namespace', 'Placement'], ({ key }) => {
+        if (entryIn(charterOf(store.view), namespaceOf(key)) !== undefined) notify();
+      }),
+    ];
     notify();
     return {
       ...args,
       followed: new Map(),
       failures: new Map(),
-      charter: -1,
+      sharing: '',
       cleanup: spawnLoop(ctx.spawn, 'cleanup', cleanupLoop(args)),
       unsubscribe: () => stops.forEach((stop) => stop()),
     };

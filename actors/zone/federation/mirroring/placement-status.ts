@@ -7,7 +7,15 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { charterKey, charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
+import {
+  charterKey,
+  charterOf,
+  entryIn,
+  ownZone,
+  refusingZones,
+  spreadOf,
+} from '../../../objects/federation/charter.ts';
+import { describeRefusal } from '../../../objects/federation/private-namespaces.ts';
 import { watchClaimRecords } from '../../../objects/federation/volume-reports.ts';
 import { isZoneLost } from '../../../objects/federation/failover-records.ts';
 import { watchReports } from '../../../objects/federation/namespace-reports.ts';
@@ -89,6 +97,15 @@ function verdictOn(
   if (spread?.isHome === false && isZoneLost(records, home)) {
     const message = `the home zone ${home} is unreachable or has no quorum, so the namespace cannot be changed: \`skein doctor\` says what has stopped`;
     return { reason: HOME_UNREACHABLE, message };
+  }
+  const [refusing] = refusingZones(records, namespace);
+  if (refusing !== undefined) {
+    const { sentence, remedy } = describeRefusal(
+      namespace,
+      refusing,
+      entryIn(charter, namespace)!.home,
+    );
+    return { reason: 'Private', message: `${sentence}: ${remedy}` };
   }
   for (const zone of others) {
     const finding = conflictOf(records, zone, namespace);

@@ -9,6 +9,7 @@ import {
   cursorsPrefix,
   syncedNamespacesOf,
 } from '../../../objects/federation/mirror-cursors.ts';
+import { isPrivate } from '../../../objects/federation/charter.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { followHeader } from './change-stream.ts';
 import { publishToZone } from './publisher.ts';
@@ -63,7 +64,8 @@ export function serveSubscribers(deps: PublisherServiceDependencies): () => void
     }
     if (read.data.type === 'lacks') {
       const { metadata } = deps.view.get('Namespace', '', read.data.namespace) ?? {};
-      const isEnded = metadata === undefined || metadata.deletionTimestamp !== undefined;
+      const hasMirror = metadata !== undefined && !isPrivate(deps.store.view, read.data.namespace);
+      const isEnded = !hasMirror || metadata.deletionTimestamp !== undefined;
       const [, epoch] = syncedNamespacesOf(deps.store.view, zone)[read.data.namespace] ?? [];
       respondToZone(stream, { has: isEnded, ...(epoch !== undefined && { epoch }) });
       return;

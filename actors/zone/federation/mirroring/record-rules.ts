@@ -22,20 +22,19 @@ import {
   RUNS_ONCE,
 } from '../../../objects/federation/mirrored-kinds.ts';
 import { spreadOf } from '../../../objects/federation/charter.ts';
-import { deletionRecordOf, deletionsPrefix } from '../../../objects/federation/deletion-records.ts';
+import { deletionRecordOf } from '../../../objects/federation/deletion-records.ts';
 import { successorWritesPrefix } from '../../../objects/federation/successor-writes.ts';
 import { mirrorModeIn } from '../../../objects/federation/optional-kinds.ts';
-import {
-  formatOrigin,
-  originKey,
-  originOf,
-  originsPrefix,
-} from '../../../objects/federation/mirror-origins.ts';
+import { formatOrigin, originKey, originOf } from '../../../objects/federation/mirror-origins.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { ObjectKey } from '../../../kinds/kinds.ts';
 import { acceptedPrefix, conflictsPrefix, needsPrefix } from './mirror-conflict.ts';
-import { takenPrefix } from './former-home.ts';
 import { unreplicatedPrefix } from '../../../objects/federation/unreplicated-records.ts';
+import {
+  deletionsPrefix,
+  originsPrefix,
+  takenPrefix,
+} from '../../../objects/federation/record-prefixes.ts';
 import { MISSING_DEPENDENCIES_DUTY } from './missing-dependencies.ts';
 import { MIRRORING_DUTY } from './mirror-writer.ts';
 

@@ -8,7 +8,6 @@ import { controllerOf } from '../../../kinds/meta/meta.ts';
 import { charterKey, charterOf, spreadOf } from '../../../objects/federation/charter.ts';
 import { localReport, mayStay, staysHere } from '../../../objects/federation/local-objects.ts';
 import type { LocalObjects } from '../../../objects/federation/local-objects.ts';
-import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
 import { kindsReport, supportedKinds } from '../../../objects/federation/optional-kinds.ts';
 import {
   imagesReport,
@@ -17,7 +16,7 @@ import {
   reportedRegistries,
   WORKLOAD_KINDS,
 } from '../../../objects/federation/spread-images.ts';
-import { ALL_COUNTS_PREFIX, updateRecord } from '../../../objects/federation/zone-records.ts';
+import { updateRecord } from '../../../objects/federation/zone-records.ts';
 import {
   addressesReport,
   listedAddresses,
@@ -29,6 +28,7 @@ import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { NO_PLAN, type Controller, type Plan } from '../../duties/controller.ts';
 import { hasOriginals, originalsReport } from '../../../objects/federation/originals.ts';
+import { ALL_COUNTS_PREFIX, originsPrefix } from '../../../objects/federation/record-prefixes.ts';
 import { named } from './mirror-conflict.ts';
 
 export const REPORTS_DUTY = 'zone-reports';
@@ -101,7 +101,7 @@ export const reportController = (store: Pick<Store, 'view' | 'watch'>): Controll
       const isCredentials =
         kind === 'Secret' &&
         `${key.namespace}/${key.name}` === imageSettings(store.view).credentials;
-      if (kind === 'Namespace' && change.object === undefined) return [key.name];
+      if (kind === 'Namespace') return [key.name];
       if (kind === 'CustomResourceDefinition' || isCredentials) return allKeys();
       const isSpread = spreadOf(store.view, key.namespace) !== undefined;
       return isSpread && mayAlterReport(change) ? [key.namespace] : [];

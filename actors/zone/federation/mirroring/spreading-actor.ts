@@ -17,14 +17,12 @@ import type { Objects } from '../../../objects/objects.ts';
 import {
   charterKey,
   charterOf,
+  entryIn,
   ownZone,
-  zonesPrefix,
-  type Charter,
   type CharterClient,
-  type SpreadNamespace,
 } from '../../../objects/federation/charter.ts';
-import { originsPrefix } from '../../../objects/federation/mirror-origins.ts';
 import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
+import { originsPrefix, zonesPrefix } from '../../../objects/federation/record-prefixes.ts';
 import { loopWork, type DutyDefinition } from '../../duties/duty.ts';
 import { whileFederated } from '../while-federated.ts';
 import type { ChangeStreamHeader } from './change-stream.ts';
@@ -84,11 +82,6 @@ async function mayDrop(
   return mirrors.every((mirror) => mirror !== undefined && (mirror.epoch ?? epoch) === epoch);
 }
 
-const entryOf = (charter: Charter | undefined, namespace: string): SpreadNamespace | undefined =>
-  charter !== undefined && Object.hasOwn(charter.namespaces, namespace)
-    ? charter.namespaces[namespace]
-    : undefined;
-
 const OUTDATED = {
   ok: false,
   error: new SkeinError('conflict', 'the charter has changed meanwhile'),
@@ -103,7 +96,7 @@ async function spread(
   const { store, objects, charter } = deps;
   const step = planSpread(objects.view, store.view, namespace);
   if (step.type === 'done') return ok(false);
-  const planned = entryOf(charterOf(store.view), namespace);
+  const planned = entryIn(charterOf(store.view), namespace);
   if (step.type === 'wait') {
     const mirrors = await Promise.all(
       step.for.map((zone) => askMirror(deps, zone, namespace, ctx)),
@@ -116,8 +109,8 @@ async function spread(
   const changed = await charter.change((base) => {
     const self = ownZone(store.view);
     if (self === undefined) return failed(new SkeinError('conflict', 'this zone has no name yet'));
-    const known = entryOf(base, namespace);
-    if (known !== undefined && known.home !== self) {
+    const known = entryIn(base, namespace);
+    if (change.type !== 'refuse' && known !== undefined && known.home !== self) {
       const sentence = `the namespace ${namespace} already has the home zone ${known.home}`;
       return failed(new SkeinError('conflict', sentence));
     }
@@ -154,7 +147,7 @@ const spreadingLoop = (deps: SpreadingDependencies): LoopDefinition => ({
     deps.objects.view.watch(['Placement', 'Namespace', 'PersistentVolumeClaim'], wake),
     // A leaving zone stays until its run-once workloads have finished or are deleted.
     deps.objects.view.watch([...RUNS_ONCE], ({ key }) => {
-      if (entryOf(charterOf(deps.store.view), key.namespace)?.leaving !== undefined) wake();
+      if (entryIn(charterOf(deps.store.view), key.namespace)?.leaving !== undefined) wake();
     }),
     watchAlways(deps.store, zonesPrefix, prefixEnd(zonesPrefix), {
       events: (events) => {

@@ -3,6 +3,7 @@
 //   Placement --> the home zone shares the namespace with these zones
 //   a zone that is no longer wanted leaves once nothing of the namespace runs there, and it has no data in use
 //   no Placement --> all other zones leave, and then the namespace is this zone's own again
+//   a zone that has a private namespace of that name tells the others so
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
@@ -13,7 +14,14 @@ import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { RUNS_ONCE } from '../../../objects/federation/mirrored-kinds.ts';
-import { charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
+import {
+  charterOf,
+  entryIn,
+  isPrivate,
+  ownZone,
+  refusingZones,
+  zonesAmong,
+} from '../../../objects/federation/charter.ts';
 import type { Charter, SpreadNamespace } from '../../../objects/federation/charter.ts';
 import { chosenZones } from '../../../objects/federation/claim-zones.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
@@ -30,6 +38,8 @@ export type SpreadPlan =
       readonly zones: readonly string[] | 'all';
       readonly leaving: readonly string[];
     }
+  /** This zone begins or ceases to refuse the spread. */
+  | { readonly type: 'refuse'; readonly isRefused: boolean }
   /** Only the home zone has the namespace. */
   | { readonly type: 'end' }
   /** The namespace is deleted, but stays in the charter until these zones have seen the deletion. */
@@ -92,9 +102,7 @@ export function planSpread(view: ObjectView, records: StoreView, namespace: stri
   const charter = charterOf(records);
   const self = ownZone(records);
   if (charter === undefined || self === undefined) return DONE;
-  const shared = Object.hasOwn(charter.namespaces, namespace)
-    ? charter.namespaces[namespace]
-    : undefined;
+  const shared = entryIn(charter, namespace);
   const wanted = wantedOf(view, namespace, charter, self);
   const isAlone = wanted !== 'all' && wanted.every((zone) => zone === self);
   if (shared === undefined) {
@@ -103,10 +111,17 @@ export function planSpread(view: ObjectView, records: StoreView, namespace: stri
     const isMirror = readOrigin(records, placement) !== undefined;
     return isAlone || isMirror ? DONE : { type: 'share', zones: wanted, leaving: [] };
   }
+  const isRefused = refusingZones(records, namespace).includes(self);
+  const hasRefused = shared.refusedBy?.includes(self) === true;
+  const isMember = Object.hasOwn(charter.zones, self);
+  if (isMember && isRefused !== hasRefused) return { type: 'refuse', isRefused };
   if (shared.home !== self) return DONE;
+  // A private namespace says nothing about a spread that another zone has begun.
+  if (isPrivate(records, namespace) && shared.term !== shared.since) return DONE;
   const others = zonesOf(charter, shared).filter((zone) => zone !== self);
   if (view.get('Namespace', '', namespace) === undefined) {
-    return others.length === 0 ? { type: 'end' } : { type: 'wait', for: others };
+    const mirroring = others.filter((zone) => !shared.refusedBy?.includes(zone));
+    return mirroring.length === 0 ? { type: 'end' } : { type: 'wait', for: mirroring };
   }
   const leaving = wanted === 'all' ? [] : others.filter((zone) => !wanted.includes(zone));
   const busy = leaving.filter(
@@ -133,12 +148,20 @@ export function droppedBy(
   namespace: string,
   spread: SpreadPlan,
 ): readonly string[] {
-  const { among = [], self } = spreadOf(records, namespace) ?? {};
+  const charter = charterOf(records);
+  const shared = entryIn(charter, namespace);
+  if (charter === undefined || shared === undefined || spread.type === 'refuse') return [];
   const stays = (zone: string): boolean =>
     spread.type === 'share' &&
     (spread.zones === 'all' || spread.zones.includes(zone)) &&
     !spread.leaving.includes(zone);
-  return among.filter((zone) => zone !== self && !stays(zone));
+  return zonesAmong(charter, shared).filter((zone) => zone !== ownZone(records) && !stays(zone));
+}
+
+function withRefusal(shared: SpreadNamespace, zone: string, isRefused: boolean): SpreadNamespace {
+  const { refusedBy: before = [], ...rest } = shared;
+  const refusedBy = [...before.filter((one) => one !== zone), ...(isRefused ? [zone] : [])].sort();
+  return refusedBy.length === 0 ? rest : { ...rest, refusedBy };
 }
 
 /** The next charter. */
@@ -150,8 +173,12 @@ export function spreadIn(
 ): Charter {
   const { [namespace]: known, ...others } = charter.namespaces;
   if (spread.type === 'end') return { ...charter, namespaces: others };
+  if (spread.type === 'refuse' && known !== undefined) {
+    const shared = withRefusal(known, self, spread.isRefused);
+    return { ...charter, namespaces: { ...others, [namespace]: shared } };
+  }
   if (spread.type !== 'share') return charter;
-  const { home, term, since, writers, endedVolumes }: SpreadNamespace = known ?? {
+  const { home, term, since, refusedBy, writers, endedVolumes }: SpreadNamespace = known ?? {
     home: self,
     term: charter.version + 1,
     since: charter.version + 1,
@@ -164,6 +191,7 @@ export function spreadIn(
     ...(since && { since }),
     ...zones,
     ...leaving,
+    ...(refusedBy && { refusedBy }),
     ...(writers && { writers }),
     ...(endedVolumes && { endedVolumes }),
   };

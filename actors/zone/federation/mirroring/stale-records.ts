@@ -9,7 +9,7 @@ import {
 } from '../../../objects/federation/mirror-cursors.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { charterOf, ownZone, isSpreadTo, spreadOf } from '../../../objects/federation/charter.ts';
-import { DELETIONS_LIMIT, deletionsPrefix } from '../../../objects/federation/deletion-records.ts';
+import { DELETIONS_LIMIT } from '../../../objects/federation/deletion-records.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { parseAssignmentKey, wasPassedOn } from '../../../objects/federation/job-assignments.ts';
 import {
@@ -17,10 +17,14 @@ import {
   successorWritesPrefix,
 } from '../../../objects/federation/successor-writes.ts';
 import { reportsPrefix } from '../../../objects/federation/volume-reports.ts';
-import { ALL_COUNTS_PREFIX, distributionPrefix } from '../../../objects/federation/zone-records.ts';
+import { distributionPrefix } from '../../../objects/federation/zone-records.ts';
+import {
+  ALL_COUNTS_PREFIX,
+  deletionsPrefix,
+  takenPrefix,
+} from '../../../objects/federation/record-prefixes.ts';
 import type { Change } from './change-stream.ts';
 import { acceptedPrefix, conflictsPrefix, needsPrefix } from './mirror-conflict.ts';
-import { takenPrefix } from './former-home.ts';
 import { rangeOf } from './published-keys.ts';
 
 /** Key prefixes whose next path segment is a namespace. */

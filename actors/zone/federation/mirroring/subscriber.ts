@@ -24,7 +24,7 @@ import { kindsAgreedBy } from '../../../objects/federation/optional-kinds.ts';
 import { handOver } from './handover.ts';
 import { parseStoreKey, storeKey } from '../../../objects/store/object-keys.ts';
 import { ownZone, isSpreadTo, spreadOf } from '../../../objects/federation/charter.ts';
-import { ALL_COUNTS_PREFIX } from '../../../objects/federation/zone-records.ts';
+import { ALL_COUNTS_PREFIX } from '../../../objects/federation/record-prefixes.ts';
 import { compare, lostMirrors, type Comparison } from './comparison.ts';
 import {
   publisherMessage,

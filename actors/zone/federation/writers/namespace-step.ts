@@ -6,7 +6,13 @@ import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ActorSystem, Clock, Logger, Random } from '../../../../runtime/index.ts';
 import { PLACEMENT_NAME } from '../../../kinds/skein/placement.ts';
 import { sameJson } from '../../../kinds/values/canonical-json.ts';
-import { charterKey, charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
+import {
+  charterKey,
+  charterOf,
+  isPrivate,
+  ownZone,
+  spreadOf,
+} from '../../../objects/federation/charter.ts';
 import type { Charter, CharterClient, PrimaryRecord } from '../../../objects/federation/charter.ts';
 import { isQuorum } from '../../../objects/federation/quorum.ts';
 import { takeoverText, replicationReport } from '../../../objects/federation/writer-status.ts';
@@ -361,6 +367,7 @@ export function createNamespaceStep(
       storeKey({ kind: 'StatefulSet', namespace, name }),
     );
     if (writes.length + report.length > 0 && (await write(writes, report, setKeys))) return 0;
+    if (isPrivate(records, namespace)) return CHECK_INTERVAL_MS;
     const known = primaryIn(charter, namespace);
     if (known === undefined || known.zone === self) await stepAsPrimary(charter, known, seen);
     else if (standbysOf(known).includes(self) && (await stepAsStandby(charter, known, seen)))

@@ -4,13 +4,7 @@ import { prefixEnd, watchAlways, type Store, type StoreView } from '../../../../
 import type { ObjectView } from '../../../objects/objects.ts';
 import { storeKey } from '../../../objects/store/object-keys.ts';
 import { absencesOf, isZoneLost } from '../../../objects/federation/failover-records.ts';
-import {
-  charterKey,
-  charterOf,
-  ownZone,
-  spreadOf,
-  zonesPrefix,
-} from '../../../objects/federation/charter.ts';
+import { charterKey, charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import { failoverOrder } from '../../../objects/federation/failover-order.ts';
 import {
   localReplicas,
@@ -20,13 +14,13 @@ import {
 } from '../../../objects/federation/local-replicas.ts';
 import { originOf } from '../../../objects/federation/mirror-origins.ts';
 import {
-  ALL_COUNTS_PREFIX,
   countsOf,
   countsPrefix,
   spreadNameOf,
   distributionOf,
 } from '../../../objects/federation/zone-records.ts';
 import type { ZoneCounts, SpreadName } from '../../../objects/federation/zone-records.ts';
+import { ALL_COUNTS_PREFIX, zonesPrefix } from '../../../objects/federation/record-prefixes.ts';
 import { workKey } from '../../duties/controller.ts';
 import { sizedFor } from './revisions.ts';
 import type { Stored } from '../../../kinds/kinds.ts';

@@ -20,6 +20,7 @@ import { createTiedZones, type TiedZones } from '../../../mesh/federation/memory
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { MemorySource, series } from '../../promql/memory-source.ts';
 import { createFixture, createTestClock, deployment, pod, type Fixture } from '../api-fixture.ts';
+import { spreadEvidence } from '../../objects/federation/spread-evidence.ts';
 
 export const ZONES = ['aws', 'office', 'paris'] as const;
 export type ZoneName = (typeof ZONES)[number];
@@ -169,7 +170,10 @@ export async function startZoneApis(
       const success = Object.entries(records).map(
         ([key, value]) => ({ type: 'put', key, value }) as const,
       );
-      store.apply({ compare: [], success });
+      const evidence = Object.entries(charter.namespaces).map(([namespace, { home }]) =>
+        spreadEvidence(namespace, ZONES[at]!, home),
+      );
+      store.apply({ compare: [], success: [...success, ...evidence] });
     }
   };
   writeCharter((same) => same);

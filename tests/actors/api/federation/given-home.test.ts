@@ -7,6 +7,7 @@ import { handoverKey } from '../../../../actors/objects/federation/home-zone.ts'
 import { formatOrigin, originKey } from '../../../../actors/objects/federation/mirror-origins.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { createFixture, pod } from '../api-fixture.ts';
+import { spreadEvidence } from '../../objects/federation/spread-evidence.ts';
 
 const entry = { cluster: 'c', membershipKey: '', apiAuthority: '', addresses: [] };
 const charter = (version: number): Charter => ({
@@ -25,6 +26,7 @@ describe('a spread namespace', () => {
     const { json } = await createFixture({ store });
     await json('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } });
     put(ownZoneKey, 'paris');
+    store.apply({ compare: [], success: [spreadEvidence('shop', 'paris', 'paris')] });
     put(charterKey, JSON.stringify(charter(1)));
     const create = async (name: string, plural = 'configmaps', object: object = {}) => {
       const path = `/api/v1/namespaces/shop/${plural}`;

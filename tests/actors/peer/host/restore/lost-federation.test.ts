@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import type { KindName, KubernetesObject, Stored } from '../../../../../actors/kinds/kinds.ts';
-import { charterKey, zonesPrefix } from '../../../../../actors/objects/federation/charter.ts';
+import { charterKey } from '../../../../../actors/objects/federation/charter.ts';
+import { zonesPrefix } from '../../../../../actors/objects/federation/record-prefixes.ts';
 import { loadedImages } from '../../../../../actors/objects/images/loaded-images.ts';
 import { isRestorePending } from '../../../../../actors/objects/storage/pending-restore.ts';
 import { storeKey, storePrefix } from '../../../../../actors/objects/store/object-keys.ts';

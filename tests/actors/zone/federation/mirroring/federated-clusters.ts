@@ -17,6 +17,7 @@ import type { ReplayWrite } from '../../../../../actors/zone/federation/mirrorin
 import { createRingLogger, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import { createTiedZones, type TiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import { createZone, type Zone } from '../../duties/zone.ts';
+import { spreadEvidence } from '../../../objects/federation/spread-evidence.ts';
 
 const entry = { cluster: 'c', membershipKey: '', apiAuthority: '', addresses: [] };
 
@@ -172,6 +173,9 @@ export async function createTiedClusters(
           success: [
             { type: 'put', key: charterKey, value: JSON.stringify(charter) },
             { type: 'put', key: ownZoneKey, value: name },
+            ...(name === shared.home ? namespaces : []).map((one) =>
+              spreadEvidence(one, name, name),
+            ),
           ],
         });
       }

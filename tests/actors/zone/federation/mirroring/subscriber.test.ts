@@ -12,6 +12,7 @@ import {
   deletionsIn,
 } from '../../../../../actors/objects/federation/deletion-records.ts';
 import { originOf } from '../../../../../actors/objects/federation/mirror-origins.ts';
+import { SHARE_WITH } from '../../../../../actors/objects/federation/private-namespaces.ts';
 import { federationFindings } from '../../../../../actors/resources/federation/federation-findings.ts';
 import { viewOf } from '../../../objects/view-of.ts';
 import { createTiedClusters, SHOP, type TiedClusters } from './federated-clusters.ts';
@@ -193,7 +194,9 @@ describe('a spread namespace', () => {
 
   it('does not replace local objects of the same names until they may be adopted', async () => {
     const [paris, office] = [zones.at('paris'), zones.at('office')];
-    await office.create('Namespace', SHOP);
+    await office.create('Namespace', SHOP, {
+      metadata: { annotations: { [SHARE_WITH]: 'paris' } },
+    });
     await office.create('ConfigMap', 'settings', { data: { mine: 'yes' } });
     await paris.create('ConfigMap', 'other');
     await paris.create('Placement', PLACEMENT_NAME);
