@@ -45,7 +45,6 @@ export {
   FIRST_LEVEL,
   levelKey,
   levelOf,
-  levelWith,
   LEVELS,
   NEWEST_LEVEL,
   OLDEST_LEVEL,

@@ -146,26 +146,10 @@ function summarize({ spec = {}, status }: Placement, hasMirrors: boolean): strin
   return `${ready.message}; ${PREFERENCE_TEXTS[prefer] ?? prefer}${minimum}${jobs}`;
 }
 
-/** `placed` is the response to the write, from which a home zone of an earlier release has dropped unknown fields. */
-function warningsAbout(
-  { settings = {} }: SpreadOptions,
-  placed: Placement,
-  { status }: Placement,
-): readonly string[] {
-  const ignored = Object.entries(settings).filter(
-    ([field, value]) => value !== undefined && !(field in (placed.spec ?? {})),
-  );
-  const conditions = (status?.conditions ?? []).filter(
-    ({ type, status }) => type === 'Volumes' || (type !== 'Ready' && status === 'False'),
-  );
-  return [
-    ...ignored.map(
-      ([field]) =>
-        `${field} has no effect until the home zone is upgraded: repeat this command then`,
-    ),
-    ...conditions.map(({ message }) => message),
-  ];
-}
+const warningsAbout = ({ status }: Placement): readonly string[] =>
+  (status?.conditions ?? [])
+    .filter(({ type, status }) => type === 'Volumes' || (type !== 'Ready' && status === 'False'))
+    .map(({ message }) => message);
 
 function placementFields(
   { adopts = false, prefer, settings = {} }: SpreadOptions,
@@ -285,7 +269,7 @@ export async function spreadNamespace(
   const hasMirrors = all.some(
     ({ metadata, spec }) => others.includes(metadata.name) && spec.witness !== true,
   );
-  return outcome(summarize(placement, hasMirrors), warningsAbout(options, placed, placement));
+  return outcome(summarize(placement, hasMirrors), warningsAbout(placement));
 }
 
 export function printSpread(terminal: Terminal, { summary, warnings }: SpreadOutcome): void {

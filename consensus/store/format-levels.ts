@@ -167,7 +167,7 @@ const levels = new Map<string, number>(
 );
 
 /** The level that introduces this feature. */
-export const levelWith = (novelty: LevelFeature): number => levels.get(novelty)!;
+const levelWith = (novelty: LevelFeature): number => levels.get(novelty)!;
 
 /** Whether every peer of the zone supports this feature, now and from now on. */
 export const hasLevelFeature = (view: Records, novelty: LevelFeature): boolean =>

@@ -3,6 +3,9 @@
 //
 //   this peer --own link--> zone
 //   this peer --mesh--> a peer of this zone with a link --> zone
+//
+// A link carries only heartbeats until the other zone has reported a format level that this release can work with. A
+// zone below that level counts as unreachable, and its heartbeats show when its upgrade is finished.
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
@@ -58,6 +61,8 @@ export interface FederationLinksOptions extends FederationAddressing {
   readonly onOthers: (changed: () => void) => () => void;
   /** Undefined while this zone is not federated. */
   readonly own: () => OwnState | undefined;
+  /** The lowest format level of a zone that this zone works with. */
+  readonly oldestLevel: number;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -81,12 +86,16 @@ export function createFederationLinks(
   const listeners = new Set<() => void>();
   /** The zones that refused this peer's last dial because its zone is not in their charter. */
   const refusing = new Set<string>();
+  /** The streams that have overtaken the first report of their zone. Their links limit their number. */
+  const earlyStreams = new Set<{ readonly zone: string; readonly accept: () => void }>();
   let reachability = NO_HEARTBEATS;
   let observations: readonly ZoneObservation[] = [];
   let timer: Timer | undefined;
   let isStopped = false;
 
   const isVoter = (): boolean => options.own()?.voters.includes(mesh.self) === true;
+  const isTooOld = (report: ZoneStatusReport | undefined): boolean =>
+    report !== undefined && report.level < options.oldestLevel;
   const linksTo = (zone: string): readonly FederationLink[] =>
     [...federationLinks.values()]
       .filter(({ link }) => link.zone === zone)
@@ -158,18 +167,21 @@ export function createFederationLinks(
 
   const observe = ({ name }: KnownZone, nowMs: number): ZoneObservation => {
     const mates = matesWith(name);
-    const isReachable = isReachableIn(reachability, name, nowMs) || mates.length > 0;
-    if (isReachable) noteRefusal(name, false);
+    const published = mates.flatMap(({ facts }) => facts.ties?.[name]?.news ?? [])[0];
+    const report = linksTo(name).length > 0 ? reports.get(name) : (published ?? reports.get(name));
+    const responds = isReachableIn(reachability, name, nowMs) || mates.length > 0;
+    if (responds) noteRefusal(name, false);
+    const isReachable = responds && !isTooOld(report);
     const before = observations.find((observation) => observation.name === name);
     const isSame = before?.isReachable === isReachable;
-    const published = mates.flatMap(({ facts }) => facts.ties?.[name]?.news ?? [])[0];
     return {
       name,
       isReachable,
       sinceMs: isSame ? before.sinceMs : nowMs,
-      report: linksTo(name).length > 0 ? reports.get(name) : (published ?? reports.get(name)),
+      report,
       roundTripMs: linksTo(name)[0]?.roundTripMs() ?? mates[0]?.facts.ties?.[name]?.roundTripMs,
       ...(!isReachable && isRefusedBy(name) && { isRefused: true }),
+      ...(isTooOld(report) && { isTooOld: true }),
     };
   };
 
@@ -229,6 +241,14 @@ export function createFederationLinks(
     }
   };
 
+  const acceptEarlyStreams = (): void => {
+    for (const early of earlyStreams) {
+      if (!reports.has(early.zone)) continue;
+      earlyStreams.delete(early);
+      early.accept();
+    }
+  };
+
   const key = ({ zone, peer }: { readonly zone: string; readonly peer: string }): string =>
     `${zone} ${peer}`;
   const remoteHandlers: RemoteHandlers = {
@@ -240,6 +260,7 @@ export function createFederationLinks(
         log,
         ages: () => agesOf(reachability, clock.monotonicMs()),
         reports: allReports,
+        isRefused: () => isTooOld(reports.get(link.zone)),
         onHeartbeat: (received) => {
           take(link.zone, received.news);
           const wasReachable = isReachableIn(reachability, link.zone, clock.monotonicMs());
@@ -250,6 +271,7 @@ export function createFederationLinks(
             clock.monotonicMs(),
           );
           if (!wasReachable) reconcile();
+          acceptEarlyStreams();
         },
       });
       federationLinks.get(key(link))?.stop();
@@ -264,14 +286,30 @@ export function createFederationLinks(
       reconcile();
     },
     stream: (link, service, header, stream) => {
-      if (service === 'news') federationLinks.get(key(link))?.listen(openMessageStream(stream));
-      else handle(link.zone, service, header, stream);
+      if (service === 'news')
+        return federationLinks.get(key(link))?.listen(openMessageStream(stream));
+      const accept = (): void => handle(link.zone, service, header, stream);
+      if (reports.has(link.zone)) return accept();
+      const early = { zone: link.zone, accept };
+      earlyStreams.add(early);
+      stream.once('close', () => earlyStreams.delete(early));
     },
+  };
+
+  /** Why this peer's own links to the zone carry no services. */
+  const refusalOf = (zone: string): SkeinError | undefined => {
+    const report = reports.get(zone);
+    if (report === undefined) return unreachable(zone);
+    if (!isTooOld(report)) return undefined;
+    const sentence = `zone ${zone} is at format level ${report.level}, and needs level ${options.oldestLevel}`;
+    return new SkeinError('unavailable', sentence, { zone });
   };
 
   const handle = (from: string, service: string, header: unknown, stream: Duplex): void => {
     const handler = handlers.get(service as FederationService);
-    if (handler !== undefined) handler(from, header, stream);
+    const refusal = refusalOf(from);
+    if (refusal !== undefined) stream.destroy(refusal);
+    else if (handler !== undefined) handler(from, header, stream);
     else
       stream.destroy(
         new SkeinError('unsupported', `this peer does not serve ${service} to other zones`),
@@ -283,7 +321,9 @@ export function createFederationLinks(
     service: FederationService,
     header: unknown,
   ): Promise<Result<Duplex>> => {
-    let outcome = silent(zone);
+    const refusal = refusalOf(zone);
+    if (refusal !== undefined) return failed(refusal);
+    let outcome: Result<Duplex> = failed(unreachable(zone));
     for (const { link } of linksTo(zone)) {
       outcome = await link.open(service, header);
       if (outcome.ok) return outcome;
@@ -353,5 +393,5 @@ export function createFederationLinks(
 const nearness = ({ facts }: Member, zone: string): number =>
   facts.ties?.[zone]?.roundTripMs ?? Infinity;
 
-const silent = (zone: string): Result<Duplex> =>
-  failed(new SkeinError('unavailable', `zone ${zone} is unreachable`, { zone }));
+const unreachable = (zone: string): SkeinError =>
+  new SkeinError('unavailable', `zone ${zone} is unreachable`, { zone });

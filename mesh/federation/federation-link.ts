@@ -24,10 +24,7 @@ interface Heartbeat {
    * heartbeat.
    */
   readonly news: readonly ZoneStatusReport[];
-  /**
-   * In the first heartbeat: the address at which the sender sees the receiver. Release 0.2.0 neither sends nor reads
-   * this field.
-   */
+  /** In the first heartbeat: the address at which the sender sees the receiver. */
   readonly observed?: ObservedAddress | undefined;
 }
 
@@ -52,6 +49,8 @@ export interface FederationLinkOptions {
   readonly ages: () => Record<string, number>;
   /** All zone statuses that this peer may pass on, its own zone's first. */
   readonly reports: () => readonly ZoneStatusReport[];
+  /** A refused zone gets no echo, so that its `skein zones join` fails for want of a round trip. */
+  readonly isRefused: () => boolean;
   readonly onHeartbeat: (heartbeat: Pick<Heartbeat, 'ages' | 'news'>) => void;
 }
 
@@ -83,7 +82,7 @@ export function createFederationLink(options: FederationLinkOptions): Federation
   const nextHeartbeat = (nowMs: number): Heartbeat => {
     const updates = options.reports().filter((one) => sent.get(one.zone) !== JSON.stringify(one));
     for (const one of updates) sent.set(one.zone, JSON.stringify(one));
-    const echo = last && { sentMs: last.sentMs, heldMs: nowMs - last.atMs };
+    const echo = last && !options.isRefused() && { sentMs: last.sentMs, heldMs: nowMs - last.atMs };
     const first = unsent && { observed: unsent };
     unsent = undefined;
     return { sentMs: nowMs, ...(echo && { echo }), ...first, ages: options.ages(), news: updates };

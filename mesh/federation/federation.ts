@@ -15,10 +15,10 @@ import type { Result } from '../../runtime/index.ts';
  *   offer    would these replicas fit, and at which price?
  *   connect  a connection to a Service, or to the API, which does its own authorisation
  *   write    a write to a namespace whose home is the other zone, for a user whom this zone knows
- *   custom   the custom kinds of the other zone, and requests for their objects; both zones need format level 3
- *   image    a blob of a loaded image that a spread namespace uses; both zones need format level 3
- *   data     snapshots and the status of geo-replicated volumes; both zones need format level 3
- *   users    invited users and revoked certificates; both zones need format level 3
+ *   custom   the custom kinds of the other zone, and requests for their objects
+ *   image    a blob of a loaded image that a spread namespace uses
+ *   data     snapshots and the status of geo-replicated volumes
+ *   users    invited users and revoked certificates
  */
 export const FEDERATION_SERVICES = [
   'news',
@@ -64,7 +64,7 @@ export interface ZoneStatusReport {
   readonly upgraded?: string | undefined;
   /** The `host:port` addresses at which the zone's voters can be dialled. */
   readonly addresses: readonly string[];
-  /** Absent if the zone has none, or is below format level 3. */
+  /** Absent if the zone has none. */
   readonly endpoints?: readonly PublicEndpoint[] | undefined;
 }
 
@@ -90,6 +90,8 @@ export interface ZoneObservation {
   readonly roundTripMs: number | undefined;
   /** Set while the peers at the zone's addresses refuse this zone as no member of their federation. */
   readonly isRefused?: true;
+  /** Set if the zone's report has a format level that this release refuses. The zone then counts as unreachable. */
+  readonly isTooOld?: true;
 }
 
 export interface FederationLinks {

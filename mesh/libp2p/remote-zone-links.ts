@@ -43,7 +43,7 @@ const DIAL_TIMEOUT_MS = 5_000;
 const RELAY_PROTOCOLS: RelayProtocols = ['/skein/tie-relay/1', '/skein/tie-relayed/1'];
 
 const hello = z.union([
-  // `zone` is the zone that the dialler is trying to reach. Release 0.2.0 neither sends nor reads this field.
+  // `zone` is the zone that the dialler is trying to reach.
   z.object({ pass: z.instanceof(Uint8Array), zone: z.string().max(63).optional() }),
   z.object({ refused: z.string().max(1024), reason: z.string().max(64).optional() }),
 ]);

@@ -1,6 +1,7 @@
-// Three zones of release 0.4.0 are upgraded one by one, while customers order and the owner goes on working.
+// Three zones of release 0.5.0 are upgraded one by one, while customers order and the owner goes on working.
 
 import assert from 'node:assert/strict';
+import { NEWEST_LEVEL } from '../../consensus/index.ts';
 import { currentArchive, releasedArchive } from '../e2e/released-build.ts';
 import { eventually } from '../until.ts';
 import { BUCKET, EXPORT_KEYS, needsBucketServer, startBucket } from './bucket-service.ts';
@@ -38,11 +39,11 @@ const shopFiles = (version: number): Readonly<Record<string, string>> => ({
   'shop/compose.override.yaml': 'x-skein: { survive: zone }\n',
 });
 
-describe('three zones of 0.4.0 with a protected shop, a backup schedule and a login', function () {
+describe('three zones of 0.5.0 with a protected shop, a backup schedule and a login', function () {
   before(function () {
     needsBucketServer(this);
   });
-  const site = useSite(this, ZONES, { moreFiles: async () => [await releasedArchive('0.4.0')] });
+  const site = useSite(this, ZONES, { moreFiles: async () => [await releasedArchive('0.5.0')] });
   this.bail(true);
   let customers: OrderClient | undefined;
   const confirmed = new Set<number>();
@@ -108,7 +109,7 @@ describe('three zones of 0.4.0 with a protected shop, a backup schedule and a lo
   }
 
   it('are set up by that release', async () => {
-    const install = 'tar -xzf skein-0.4.0-*.tar.gz --strip-components=1; ./skein install';
+    const install = 'tar -xzf skein-0.5.0-*.tar.gz --strip-components=1; ./skein install';
     const first = site().machine('paris');
     await first.run(`${install} --zone paris`);
     for (const zone of ZONES.slice(1)) {
@@ -121,7 +122,7 @@ describe('three zones of 0.4.0 with a protected shop, a backup schedule and a lo
     await startBucket(site());
     writeOnLaptop(site(), shopFiles(0));
     const [link] = /^https:\S+$/m.exec(await first.run('skein user invite dev --role admin'))!;
-    await run(`mkdir ../old; tar -xzf ${await releasedArchive('0.4.0')} --strip-components=1 -C ../old
+    await run(`mkdir ../old; tar -xzf ${await releasedArchive('0.5.0')} --strip-components=1 -C ../old
       ${OLD_SKEIN} login '${link}'
       ${OLD_SKEIN} deploy`);
     await until(`${OLD_SKEIN} protect shop`);
@@ -143,8 +144,7 @@ describe('three zones of 0.4.0 with a protected shop, a backup schedule and a lo
   it("restore that release's backup, and move the database between two upgraded zones", async () => {
     await work(`skein backup verify -n shop ${HAS_ORDERS}`);
     await upgrade('london');
-    // A peer of 0.4.0 holds no requests.
-    await work('skein move shop --to london', { mayFailOrders: true });
+    await work('skein move shop --to london');
     await until('skein protect shop');
   });
 
@@ -154,9 +154,12 @@ describe('three zones of 0.4.0 with a protected shop, a backup schedule and a lo
     await work('skein compose rollback');
   });
 
-  it('are all upgraded, and then fail no order in the moves that erased a database', async () => {
+  it('are all upgraded, and then fail no order in a move', async () => {
     await upgrade('office');
-    assert.match(await work('skein upgrade finish --zone office'), /format level 5/);
+    assert.match(
+      await work('skein upgrade finish --zone office'),
+      new RegExp(`format level ${NEWEST_LEVEL}`),
+    );
     for (const zone of ['office', 'paris', 'london']) {
       await work(`skein move shop --to ${zone}`);
       await until('skein protect shop');

@@ -1,4 +1,4 @@
-// Federation with default flags: failover, a firewall, and zones of release 0.2.0 (zones/default-flags.ts).
+// Federation with default flags: failover, a firewall, and zones of release 0.5.0 (zones/default-flags.ts).
 
 import { skipBecause } from '../skip-because.ts';
 import { releasedProgram } from './released-build.ts';
@@ -17,9 +17,9 @@ describe('zones with default flags, in trouble', function () {
 
   it('let a reinstalled zone join under its name', () => runScenario('reinstalled'));
 
-  it('repair the wildcard addresses and the RoleBinding of release 0.2.0', async () =>
-    runScenario('upgrade', await releasedProgram('0.2.0')));
+  it('keep a spread of release 0.5.0 through their upgrade', async () =>
+    runScenario('upgrade', await releasedProgram('0.5.0')));
 
-  it('join a zone that still runs release 0.2.0', async () =>
-    runScenario('mixed', await releasedProgram('0.2.0')));
+  it('join a zone that still runs release 0.5.0', async () =>
+    runScenario('mixed', await releasedProgram('0.5.0')));
 });

@@ -1,7 +1,7 @@
 // Geo-replicated claims in three zones of whole peers: backup and restore elsewhere, a lost zone, and upgrades.
 
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { whyNoBtrfs } from '../../actors/node/storage/btrfs/btrfs-program.ts';
 import { PROGRAM } from '../program.ts';
@@ -153,12 +153,12 @@ describe('the claims of a namespace that is protected over the zones a, b and c'
   });
 });
 
-describe('a geo-replicated claim in zones of release 0.3.0', function () {
+describe('a geo-replicated claim in zones of release 0.5.0', function () {
   this.bail(true);
 
   before(async function () {
     skipBecause(this, 'Btrfs', await whyNoBtrfs());
-    await federate(await releasedProgram('0.3.0'));
+    await federate(await releasedProgram('0.5.0'));
     await skein('a', 'spread shop');
     const manifest = DATABASE.replace(
       'accessModes',
@@ -177,70 +177,11 @@ describe('a geo-replicated claim in zones of release 0.3.0', function () {
     assert.equal(await inDatabase('a', 'echo 3 >> file; cat file'), '1\n2\n3\n');
   });
 
-  it('is protected only once the upgrade is finished', async () => {
+  it('is protected by zones of both releases, and after all have finished their upgrade', async () => {
+    await skein('b', 'protect shop --survive zone');
     for (const zone of ['c', 'a']) await upgrade(zone);
-    const early = await attempt('a', 'protect shop --survive zone');
-    assert.match(early.out + early.err, /skein upgrade finish/);
     for (const zone of ZONES) await skein(zone, 'upgrade finish');
-    await skein('a', 'protect shop --survive zone');
+    await skein('a', 'protect shop');
     assert.equal(await inDatabase('a', 'cat file'), '1\n2\n3\n');
-  });
-});
-
-describe("a Deployment's claim, which a home zone of release 0.4.0 deletes with its standby", function () {
-  const manifest = UNPROTECTED.replace('skein-local', 'geo-replicated').replace(
-    'selector:',
-    'strategy: { type: Recreate }\n  selector:',
-  );
-  const inPod = (zone: string, script: string): Promise<string> =>
-    inDatabase(zone, script, 'deployment/files');
-  const claimField = async (zone: string, field: string): Promise<string> =>
-    (await attempt(zone, `get pvc files -n shop -o jsonpath={${field}}`)).out.trim();
-
-  /** Resolves once the home zone a has deleted the claim, whose pod runs in c. */
-  async function moveTwice(): Promise<void> {
-    await skein('a', 'spread shop');
-    await skein('a', 'apply -n shop -f -', manifest);
-    await skein('a', 'move shop --to a');
-    await inPod('a', 'echo saved > file');
-    const uid = await claimField('a', '.metadata.uid');
-    for (const zone of ['b', 'c']) await skein('a', `move shop --to ${zone}`);
-    await eventually(
-      () => claimField('a', '.metadata.uid'),
-      (now) => now !== uid,
-    );
-  }
-
-  async function checkAfterRestart(): Promise<void> {
-    await skein('c', 'delete pod -n shop -l app=files');
-    assert.equal(await inPod('c', 'cat file'), 'saved\n');
-    assert.equal(await claimField('c', '.metadata.deletionTimestamp'), '');
-  }
-
-  beforeEach(async function () {
-    skipBecause(this, 'Btrfs', await whyNoBtrfs());
-    await federate(await releasedProgram('0.4.0'));
-  });
-  afterEach(() => peers?.end());
-
-  it('is rescued on that release by the steps of the upgrade guide', async () => {
-    await moveTwice();
-    await eventually(
-      () => attempt('c', 'get pvc files -n shop'),
-      ({ out }) => out.includes('Terminating'),
-    );
-    const guide = readFileSync('docs/releases/0.5.0.md', 'utf8');
-    const [, patch] = /^ *skein patch pv VOLUME --type merge -p '(.*)'$/m.exec(guide)!;
-    const volume = await claimField('c', '.spec.volumeName');
-    await skein('c', `patch pv ${volume} --type merge -p ${patch}`);
-    await skein('a', 'apply -n shop -f -', manifest);
-    await checkAfterRestart();
-  });
-
-  it('stays in an upgraded zone, which gives it back to the home zone', async () => {
-    await upgrade('c');
-    await moveTwice();
-    await skein('a', 'get pvc files -n shop');
-    await checkAfterRestart();
   });
 });

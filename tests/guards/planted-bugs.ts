@@ -225,10 +225,8 @@ export const PLANTED_BUGS: Readonly<Record<string, readonly PlantedBug[]>> = {
   ],
   'a mirrored object is deleted or replaced': [
     ['actors/zone/federation/mirroring/missing-objects', 'isRecorded || isEnding(mirror.object)', 'true', 'actors/zone/federation/mirroring/subscriber'],
-    ['actors/zone/federation/mirroring/missing-objects', 'isDoubtful ? undefined', 'false ? undefined', 'actors/zone/federation/mirroring/missing-objects'],
     ['actors/zone/federation/mirroring/mirror-step', '&& change.cause !== undefined', '', 'actors/zone/federation/mirroring/subscriber'],
     ['actors/objects/federation/deletion-records', 'CASCADING_DUTIES.includes(behalf.duty)', 'true', 'actors/zone/federation/mirroring/missing-objects'],
-    ['actors/zone/federation/mirroring/comparison', 'unexpected > LACKING_LIMIT', 'false', 'actors/zone/federation/mirroring/subscriber'],
   ],
   "a zone's own namespace becomes a mirror": [
     ['actors/objects/federation/private-namespaces', '!isOffered(records, spread, stored)', 'false', 'actors/zone/federation/mirroring/private-namespaces'],

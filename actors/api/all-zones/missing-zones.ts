@@ -14,7 +14,7 @@ const WARNING_LENGTH_LIMIT = 400;
 
 export const missingZoneSchema = z.object({
   zone: z.string(),
-  reason: z.enum(['unreachable', 'outdated', 'refused', 'limited', 'crowded', 'failed']),
+  reason: z.enum(['unreachable', 'refused', 'limited', 'crowded', 'failed']),
   detail: z.string().optional(),
 });
 export type MissingZone = z.infer<typeof missingZoneSchema>;
@@ -44,8 +44,6 @@ export function missingText({ zone, reason, detail }: MissingZone, asker: Asker)
   switch (reason) {
     case 'unreachable':
       return `zone ${zone} is unreachable: \`skein zones\` shows its state`;
-    case 'outdated':
-      return `zone ${zone} runs a release without requests across zones: upgrade it, or use its own context or --zone ${zone}`;
     case 'refused':
       return `zone ${zone} refused the request: ${grantText(zone, asker)}`;
     case 'limited':

@@ -1,7 +1,6 @@
 // Connections to another zone's API on behalf of a user: a variant of the link service `connect`.
 //
 //   { to: 'user', user } --> accepted, then HTTP/1.1 as the remote user `zone:FROM:NAME`
-//                        \-> refused, by release 0.2.0
 
 import type { Duplex } from 'node:stream';
 import { z } from 'zod';
@@ -24,25 +23,18 @@ const userHeader = z.object({
   user: z.object({ name: z.string().min(1), groups: z.array(z.string()).max(GROUPS_LIMIT) }),
 });
 
-export type ZoneProblem = 'unreachable' | 'outdated';
-
+/** Undefined if the zone is unreachable. */
 export async function connectAsUser(
   links: Pick<FederationLinks, 'open'>,
   clock: Clock,
   zone: string,
   { name, groups }: User,
-): Promise<Duplex | ZoneProblem> {
-  let stream: Duplex | undefined;
-  const open: FederationLinks['open'] = async () => {
-    const opened = await links.open(zone, 'connect', { to: 'user', user: { name, groups } });
-    if (opened.ok) stream = opened.value;
-    return opened;
-  };
+): Promise<Duplex | undefined> {
+  const open: FederationLinks['open'] = () =>
+    links.open(zone, 'connect', { to: 'user', user: { name, groups } });
   const request = { zone, passage: { to: 'api' }, withinMs: CONNECT_TIMEOUT_MS } as const;
   const connected = await connectToZone({ open }, clock, request);
-  if (connected.ok) return connected.value;
-  // An older zone sends a refusal. Any other failure breaks the stream, or leaves it without data.
-  return stream?.readableDidRead === true ? 'outdated' : 'unreachable';
+  return connected.ok ? connected.value : undefined;
 }
 
 export interface UserEntrance {

@@ -8,7 +8,7 @@ import { tenantOf } from '../flow/tenant.ts';
 import type { ApiRequest, User } from '../request/api-request.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { tooManyRequests } from '../status.ts';
-import { connectAsUser, type ZoneProblem } from './user-connections.ts';
+import { connectAsUser } from './user-connections.ts';
 import { isIdentityHeader } from './zone-http.ts';
 import type { ZoneHttp, ZoneRequest, ZoneResponse } from './zone-http.ts';
 import type { FederationView } from './zone-scope.ts';
@@ -27,7 +27,7 @@ export interface ZoneAnswer {
   /** Empty unless the response is a JSON object that was read. */
   readonly body: JsonObject;
   readonly warnings: readonly string[];
-  readonly problem?: ZoneProblem;
+  readonly problem?: 'unreachable';
 }
 
 export interface ZoneClient {
@@ -35,7 +35,7 @@ export interface ZoneClient {
   readonly user: User;
   readonly isReachable: (zone: string) => boolean;
   /** The connection closes when the zone becomes unreachable. Throws 429. */
-  readonly connect: (zone: string) => Promise<Duplex | ZoneProblem>;
+  readonly connect: (zone: string) => Promise<Duplex | 'unreachable'>;
   /** Has a stream if the status is 200. */
   readonly stream: (
     zone: string,
@@ -57,7 +57,7 @@ export interface ZoneClientDependencies {
 
 export const isSuccess = ({ status }: ZoneAnswer): boolean => status >= 200 && status < 300;
 
-const absent = (zone: string, problem: ZoneProblem): ZoneAnswer => ({
+const absent = (zone: string, problem: 'unreachable'): ZoneAnswer => ({
   zone,
   status: 503,
   body: {},
@@ -142,9 +142,9 @@ export function zoneClients({
       zone === view.self ||
       links.zones().some(({ name, isReachable }) => name === zone && isReachable);
 
-    const open = async (zone: string): Promise<Duplex | ZoneProblem> => {
+    const open = async (zone: string): Promise<Duplex | undefined> => {
       if (zone !== view.self) {
-        return isReachable(zone) ? connectAsUser(links, clock, zone, user) : 'unreachable';
+        return isReachable(zone) ? connectAsUser(links, clock, zone, user) : undefined;
       }
       const [near, far] = localPair();
       const identity = Object.entries(headers).filter(([name]) => isIdentityHeader(name));
@@ -156,9 +156,9 @@ export function zoneClients({
     const connect: ZoneClient['connect'] = async (zone) => {
       const release = take(tenantOf(user.name));
       const stream = await open(zone);
-      if (typeof stream === 'string' || stream.closed) {
+      if (stream === undefined || stream.closed) {
         release();
-        return typeof stream === 'string' ? stream : 'unreachable';
+        return 'unreachable';
       }
       const stop = links.onZones(() => isReachable(zone) || stream.destroy());
       return stream.once('close', release).once('close', stop);

@@ -24,7 +24,7 @@ export const writeRequest = z.object({
   uid: said.optional(),
   /** For a replayed creation: the requesting zone has started the workload, so the home zone must not. */
   isStarted: z.boolean().optional(),
-  /** For a replayed deletion: the requesting zone replays the deletion of a claim only if it has a record of it. */
+  /** Only a zone of 0.5.0 reads it, and refuses the replayed deletion of a claim without it. */
   checksDeletions: z.boolean().optional(),
 });
 export type ForwardedWriteRequest = z.infer<typeof writeRequest>;

@@ -34,7 +34,7 @@ export interface SpreadNamespace {
   readonly home: string;
   /** The charter version that named the home zone. Anything that an earlier home zone published is superseded. */
   readonly term: number;
-  /** The charter version that began this spread. Releases up to 0.4.0 neither set nor keep it. */
+  /** The charter version that began this spread. Absent in a spread that is older than 0.5.0. */
   readonly since?: number | undefined;
   /** The zones that have the namespace, including the home zone. Absent means all zones. */
   readonly zones?: readonly string[];
@@ -47,8 +47,7 @@ export interface SpreadNamespace {
   readonly refusedBy?: readonly string[];
   readonly writers?: PrimaryRecord;
   /**
-   * The last volumes that left the primary record after a takeover, with the zone that had them then. Releases up to
-   * 0.4.0 neither set nor keep it.
+   * The last volumes that left the primary record after a takeover, with the zone that had them then.
    */
   readonly endedVolumes?: readonly { readonly id: string; readonly zone: string }[];
 }
@@ -80,7 +79,7 @@ export interface ReplicatedClaim {
   readonly reclaimPolicy: string;
   /**
    * The uids by which the home zone knows the claim, if it is shared, and the namespace. A deletion record of either
-   * ends the volume, even in a zone that never had the claim. Releases up to 0.4.0 neither set nor read them.
+   * ends the volume, even in a zone that never had the claim.
    */
   readonly claimUid?: string | undefined;
   readonly namespaceUid?: string | undefined;

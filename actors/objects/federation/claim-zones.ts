@@ -135,7 +135,7 @@ function deploymentZones(
     if (distribution === undefined) return undefined;
     const isPinned = distribution.claims !== undefined;
     if (isPinned && distribution.claims[name] !== creationOf(claim)) return undefined;
-    // A home zone that runs release 0.2.0 pins no workloads, and lists all zones.
+    // A distribution from before the Deployment mounted a claim lists all zones.
     for (const [zone, count] of Object.entries(distribution.copies)) {
       if (isPinned || count > 0) zones.add(zone);
     }

@@ -23,21 +23,16 @@ const identitySchema = z.union([
 ]);
 export type ClientIdentity = z.infer<typeof identitySchema>;
 
-const serviceTarget = z.object({
-  to: z.literal('service'),
+const endpointTarget = z.object({
+  to: z.literal('endpoint'),
   namespace: name,
   service: name,
   /** The port of the Service, by name or number. */
   port: z.union([name, z.int().min(1).max(65_535)]),
   /** The client, so that session affinity routes it to the same pod again. */
   client: z.string().max(NAME_LIMIT).default(''),
-  /** Release 0.2.0 neither sends nor reads this field. */
+  /** Absent for a client outside the cluster. */
   identity: identitySchema.optional(),
-});
-
-/** A separate target, because 0.2.0 would ignore the fields that it adds. Only for zones that report their endpoints. */
-const endpointTarget = serviceTarget.extend({
-  to: z.literal('endpoint'),
   /** UDP is framed as in `datagram-stream.ts`. */
   protocol: z.enum(['TCP', 'UDP']),
   /** One pod of the Service. `port` is then the pod's own port. */
@@ -48,7 +43,6 @@ const endpointTarget = serviceTarget.extend({
 export type EndpointTarget = z.infer<typeof endpointTarget>;
 
 const crossZoneTargetSchema = z.discriminatedUnion('to', [
-  serviceTarget,
   endpointTarget,
   z.object({ to: z.literal('api') }),
   /** Not a connection: the response is one message. */
@@ -165,10 +159,7 @@ export const acceptCrossZoneConnections = (
       const description = entrances.describePod(from, data.namespace, data.pod);
       return respondToZone(remote, description === undefined ? {} : { description });
     }
-    const entering =
-      data.to === 'api'
-        ? entrances.api?.()
-        : entrances.service(from, { protocol: 'TCP', ...data, to: 'endpoint' });
+    const entering = data.to === 'api' ? entrances.api?.() : entrances.service(from, data);
     Promise.resolve(entering).then((inner) => {
       if (inner === undefined) return refuse();
       if (remote.destroyed) return void inner.destroy();

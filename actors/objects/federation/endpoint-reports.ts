@@ -1,9 +1,6 @@
 // The report in which a zone describes the endpoints of a spread Service to the other zones. Pure.
 //
 //   /skein/zones/counts/paris/shop/services/db    {"ready":1,…,"endpoints":{"groups":[…],"pods":[…]}}
-//
-// Zones of 0.2.0 ignore the field `endpoints` and do not write it. A zone writes it only at a format level at which all
-// its peers accept the `endpoint` target of cross-zone-connection.ts.
 
 import { z } from 'zod';
 import type { KeyValue, StoreView } from '../../../consensus/index.ts';
@@ -76,7 +73,7 @@ export type EndpointReport = z.infer<typeof reportSchema>;
 
 const recordSchema = z.object({
   ready: z.number(),
-  /** Without a ready pod: how many terminating ones still serve. Zones of 0.4.0 neither write nor read it. */
+  /** Without a ready pod: how many terminating ones still serve. */
   draining: z.number().optional(),
   endpoints: reportSchema.optional().catch(undefined),
 });

@@ -1,4 +1,4 @@
-// The records in which a zone reports on a spread namespace as a whole. Zones below format level 3 report nothing.
+// The records in which a zone reports on a spread namespace as a whole.
 //
 //   /skein/zones/counts/paris/shop/reports/kinds        the optional kinds that the zone mirrors
 //                                          /local       the objects that exist or run only in that zone
@@ -6,8 +6,6 @@
 //                                          /images      the loaded images that the namespace's workloads use
 //                                          /registries  the registries at which they use the zone's default credentials
 //                                          /addresses   the public addresses of Ingresses, Gateways and LoadBalancers
-//
-// They are stored among the counts, which peers of 0.2.0 mirror without reading them.
 
 import { z } from 'zod';
 import {

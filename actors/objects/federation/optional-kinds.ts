@@ -1,6 +1,6 @@
 // Optional kinds: those that are mirrored only between two zones that have both reported them. Pure.
 //
-// A zone reports the optional kinds of the table, which zones of 0.2.0 do not mirror, and each custom kind whose
+// A zone reports the optional kinds of the table, and each custom kind whose
 // definition in that zone opts in. So no operator gets objects from another zone unless its own zone has asked for them.
 
 import { z } from 'zod';

@@ -1,8 +1,6 @@
 // The records in which each zone reports whether it has a volume for a claim of a spread namespace.
 //
 //   /skein/zones/counts/paris/shop/claims/data    {"created":"…","hasVolume":true}
-//
-// They are stored among the counts, which peers of 0.2.0 mirror without reading them. Zones of 0.2.0 report nothing.
 
 import { z } from 'zod';
 import {
@@ -27,11 +25,11 @@ const volumeReportSchema = z.object({
   /** The claim's creation timestamp. */
   created: z.string(),
   hasVolume: z.boolean(),
-  /** The zone is the claim's primary zone. Releases up to 0.4.0 do not set it. */
+  /** The zone is the claim's primary zone. */
   isReplicated: z.literal(true).exactOptional(),
   /**
    * For a claim without a volume: a volume of the primary record that the zone has, or '' if there is none. A zone that
-   * knows the record leaves new volumes to the primary zone. Releases up to 0.4.0 do not set it.
+   * knows the record leaves new volumes to the primary zone.
    */
   knownVolume: z.string().exactOptional(),
 });

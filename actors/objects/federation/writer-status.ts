@@ -90,7 +90,7 @@ export const USEFUL_LIMIT_MS = DETECTION_MS + 12_000;
 export const failoverCommand = (namespace: string, zone: string): string =>
   `skein move ${namespace} --to ${zone} --failover`;
 
-/** The start of a loss without a known bound. It is the Unix epoch, which release 0.3.0 also reads as "any write". */
+/** The start of a loss without a known bound. It is the Unix epoch. */
 export const UNKNOWN_SINCE_MS = 0;
 
 export function takeoverText(
@@ -228,8 +228,7 @@ export function protectionOf(
   const primary = primaryOf(records, namespace);
   if (primary === undefined) {
     if (geoWorkloads(view, namespace, primary).length > 0) {
-      const why =
-        'a volume must exist, and all zones must be reachable and have finished their upgrade';
+      const why = 'a volume must exist, and most voting zones must be reachable';
       return lacking('Pending', `replication has not begun: ${why}`);
     }
     const why = 'singleWriters: move applies to workloads with claims of the class geo-replicated';
@@ -305,7 +304,7 @@ export function failoverOutlook(
   primary: PrimaryRecord,
 ): FailoverOutlook {
   const to = failoverTarget(records, namespace, primary);
-  const { copied, protects } = replicationReport.read(records, to ?? '', namespace) ?? {};
+  const { copied = [] } = replicationReport.read(records, to ?? '', namespace) ?? {};
   const problem = standbyProblem(records, namespace, primary);
   const mode =
     problem === undefined || problem.reason === 'FirstTransfer'
@@ -318,8 +317,7 @@ export function failoverOutlook(
       undefined;
   return {
     to,
-    // A zone of release 0.3.0 reports only whether it has all claims.
-    copied: copied ?? (protects === undefined ? [] : Object.keys(primary.claims)),
+    copied,
     obstacle:
       mode.reason === 'AutomaticFailover'
         ? undefined

@@ -1,8 +1,6 @@
-// Queries that one zone sends to another about its current state. They use the link service `offer`, where a zone of
-// release 0.2.0 closes the stream.
+// Queries that one zone sends to another about its current state. They use the link service `offer`.
 
 import { z } from 'zod';
-import { levelWith } from '../../../consensus/index.ts';
 import { requestFromZone, type FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 
@@ -40,9 +38,7 @@ export interface ZoneQueryDependencies {
 
 export interface ZoneResponses<T> {
   readonly responses: ReadonlyMap<string, T>;
-  /** Reachable zones that did not respond, and whose release may not know the query. */
-  readonly outdated: readonly string[];
-  /** All other zones that did not respond. */
+  /** The zones that did not respond. */
   readonly missing: readonly string[];
 }
 
@@ -55,23 +51,15 @@ export async function queryZones<T>(
 ): Promise<ZoneResponses<T>> {
   const results = await Promise.all(
     zones.map(async (zone) => {
-      const { isReachable, report } = federation.zones().find(({ name }) => name === zone) ?? {};
-      if (isReachable !== true) return { zone, isOutdated: false };
+      if (!federation.zones().some(({ name, isReachable }) => name === zone && isReachable))
+        return [];
       const request = { zone, service: 'offer', ask, answer, withinMs: QUERY_TIMEOUT_MS } as const;
       const response = await requestFromZone(federation, clock, request);
-      if (response.ok) return { zone, response };
-      return { zone, isOutdated: (report?.level ?? Infinity) < levelWith('zone-reports') };
+      return response.ok ? [[zone, response.value] as const] : [];
     }),
   );
-  const without = (isOutdated: boolean): readonly string[] =>
-    results.filter((result) => result.isOutdated === isOutdated).map(({ zone }) => zone);
-  return {
-    responses: new Map(
-      results.flatMap(({ zone, response }) => (response ? [[zone, response.value] as const] : [])),
-    ),
-    outdated: without(true),
-    missing: without(false),
-  };
+  const responses = new Map(results.flat());
+  return { responses, missing: zones.filter((zone) => !responses.has(zone)) };
 }
 
 /** The response to the query `spread`. */

@@ -48,8 +48,8 @@ const replicaDistributionSchema = z.object({
   /** The hourly price of one more replica in each zone; absent if no price is set. */
   prices: z.record(z.string(), z.number()).exactOptional(),
   /**
-   * The creation times of the claims that pin the workload, by name. `copies` then lists only the zones with their volumes, so
-   * peers of 0.2.0, which ignore this field, move no replica elsewhere either.
+   * The creation times of the claims that pin the workload, by name.
+   * `copies` then lists only the zones with their volumes.
    */
   claims: z.record(z.string(), z.string()).exactOptional(),
   /** When rebalancing last moved a replica, in milliseconds since the Unix epoch. */

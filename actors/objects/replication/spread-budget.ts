@@ -11,12 +11,11 @@ import { z } from 'zod';
 import type { StoreView } from '../../../consensus/index.ts';
 import { wait } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { controllerOf, timestamp } from '../../kinds/meta/meta.ts';
+import { timestamp } from '../../kinds/meta/meta.ts';
 import { isPodReady, isPodTerminating } from '../../kinds/pod/pod-status.ts';
 import { selectorOf } from '../../kinds/values/label-selectors.ts';
 import { spreadOf } from '../federation/charter.ts';
 import { queryZones, type ZoneQueryDependencies } from '../federation/zone-queries.ts';
-import { countsOf } from '../federation/zone-records.ts';
 import type { ObjectView, ObjectWrite } from '../objects.ts';
 
 type Budget = Stored<'PodDisruptionBudget'>;
@@ -45,24 +44,6 @@ export function countBudget(view: ObjectView, budget: Budget): BudgetCount {
   );
   const reserved = ready.filter(({ metadata }) => Object.hasOwn(disruptedPods, metadata.name));
   return { healthy: ready.length - reserved.length, reserved: reserved.length };
-}
-
-/** For a zone that does not count budgets, as in release 0.2.0: its available replicas of these pods' Deployments. */
-export function availableIn(
-  view: ObjectView,
-  records: Records,
-  zone: string,
-  pods: readonly Stored<'Pod'>[],
-): number {
-  const namespace = pods[0]?.metadata.namespace ?? '';
-  const names = pods.flatMap((pod) => {
-    const set = view.get('ReplicaSet', namespace, controllerOf(pod)?.name ?? '');
-    const owner = set && controllerOf(set);
-    return owner?.kind === 'Deployment' ? [owner.name] : [];
-  });
-  return [...new Set(names)]
-    .map((name) => countsOf(records, zone, { resource: 'deployments', namespace, name }))
-    .reduce((sum, counts) => sum + (counts?.available ?? 0), 0);
 }
 
 /** The other zones whose pods count for the budgets of a namespace. */
@@ -119,19 +100,16 @@ export async function shortageOf(
   for (let counts = 1; ; counts++) {
     const zones = otherZonesOf(records, namespace);
     const query = { query: 'budget', namespace, name } as const;
-    const { responses, outdated, missing } = await queryZones(ports, zones, query, budgetCount);
+    const { responses, missing } = await queryZones(ports, zones, query, budgetCount);
     if (missing.length > 0) {
       const why = `The disruption budget ${name} allows no eviction now: ${unknownSumText(missing)}`;
       return { why, isSumUnknown: true };
     }
-    const pods = podsOfBudget(view, budget);
     const spare =
       [countBudget(view, budget), ...responses.values()].reduce(
         (sum, one) => sum + one.healthy,
         0,
-      ) +
-      outdated.reduce((sum, zone) => sum + availableIn(view, records, zone, pods), 0) -
-      budget.status!.desiredHealthy;
+      ) - budget.status!.desiredHealthy;
     if (spare >= needed) return undefined;
     const mayGiveWay = [...responses].some(([zone, { reserved }]) => zone > self && reserved > 0);
     if (!mayGiveWay || counts === COUNTS_LIMIT)

@@ -1,6 +1,6 @@
 // Opens a peer's federation links, to the zones that the charter lists.
 
-import { levelOf, watchKey, type Store } from '../../../consensus/index.ts';
+import { levelOf, OLDEST_LEVEL, watchKey, type Store } from '../../../consensus/index.ts';
 import { createFederationLinks, ownZoneReport, standaloneLinks } from '../../../mesh/index.ts';
 import type {
   KnownZone,
@@ -32,6 +32,7 @@ export function openFederationLinks(
     ...federation,
     guests,
     mesh,
+    oldestLevel: OLDEST_LEVEL,
     clock,
     random,
     log: log.child({ part: 'ties' }),

@@ -28,6 +28,7 @@ import type { NewZone } from '../../zone/pki/federation-token-redemption.ts';
 import { withAddresses } from '../../zone/federation/charter/own-entry.ts';
 import type { OpenedParts } from '../../resources/peer-parts.ts';
 import type { Prepared } from './host-preparation.ts';
+import { describeOldZone } from '../../objects/federation/old-zones.ts';
 import { zoneEntry } from '../federation/zone-entry.ts';
 import type { FederationRequest } from '../../resources/federation/zone-resource.ts';
 
@@ -76,7 +77,7 @@ function withZone(charter: Charter, { name, entry }: NewZone): Result<Charter> {
 
 /**
  * Federates this zone with the zone of the peer at the address. Returns the names of all other zones once a link to
- * that zone carries messages both ways. Errors: invalid (the token is for machines), unavailable (no link), and those
+ * that zone carries messages both ways. Errors: invalid (the token is for machines), unavailable (no link), unsupported (that zone is too old), and those
  * of `federateZone` and `CharterClient.adopt`.
  */
 export async function federate(
@@ -122,8 +123,13 @@ export async function federate(
   const zone = Object.keys(granted.zones).find(
     (one) => granted.zones[one]?.cluster === federated.value.cluster,
   )!;
-  if (await waitForLink(federation, [zone], clock, LINK_TIMEOUT_MS))
-    return ok(otherZones(store.view));
+  const isLinked = await waitForLink(federation, [zone], clock, LINK_TIMEOUT_MS);
+  if (federation.zones().some((one) => one.name === zone && one.isTooOld === true)) {
+    const { title, remedy } = describeOldZone(zone);
+    const sentence = `${title}: ${remedy}. To give up, run \`skein zones remove ${name}\` there, and \`skein zones recover\` and \`skein zones remove ${zone}\` here`;
+    return failed(new SkeinError('unsupported', sentence));
+  }
+  if (isLinked) return ok(otherZones(store.view));
   const tried = withoutWildcards(granted.zones[zone]!.addresses).join(', ') || 'none';
   const sentence =
     `zone ${zone} accepted zone ${name}, but no link between them came up within ${LINK_TIMEOUT_MS / 1_000} s (addresses of ${zone}: ${tried}). ` +

@@ -1,6 +1,6 @@
 // The findings of `skein doctor` about lost zones, the removal of this zone, Placements and replicated volumes. Pure.
 
-import { levelWith, type StoreView } from '../../../consensus/index.ts';
+import type { StoreView } from '../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../mesh/index.ts';
 import { timestamp } from '../../kinds/meta/meta.ts';
 import { inactiveValues } from '../../kinds/skein/placement-confirmation.ts';
@@ -121,9 +121,7 @@ function divergenceFindings(
 ): readonly FederationProblem[] {
   const own = charterOf(records);
   return zones.flatMap(({ name, isReachable, report }) => {
-    // Releases up to 0.4.0 report no recoveries.
-    const isKnown = isReachable && (report?.level ?? 0) >= levelWith('deletion-records');
-    if (own === undefined || report === undefined || !isKnown) return [];
+    if (own === undefined || report === undefined || !isReachable) return [];
     const other = { version: report.charter, recoveries: report.recoveries };
     if (compareCharters(own, other) !== 'parted') return [];
     return {
@@ -156,8 +154,8 @@ export function federationFindings(
     const sentence = `${REMOVED}; its spread namespaces keep running here, and get no more updates`;
     return [{ ...fault, sentence, remedy: REJOIN }, ...inactive];
   }
-  const isLate = ({ isReachable, sinceMs }: ZoneObservation): boolean =>
-    !isReachable && monotonicMs - sinceMs >= UNREACHABLE_AFTER_MS;
+  const isLate = ({ isReachable, isTooOld, sinceMs }: ZoneObservation): boolean =>
+    isTooOld === true || (!isReachable && monotonicMs - sinceMs >= UNREACHABLE_AFTER_MS);
   const outages = zoneOutages(view, records, zones, isLate).map(
     ({ zone, title, effect, remedy }) => ({
       ...fault,

@@ -1,7 +1,6 @@
 // The primary zone of a namespace's geo-replicated volumes as an API resource: show it, and move it.
 
 import { z } from 'zod';
-import { levelOf, levelWith } from '../../../consensus/index.ts';
 import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { zonesAmong, charterOf, ownZone } from '../../objects/federation/charter.ts';
@@ -267,21 +266,14 @@ export function moveResource(deps: Dependencies, clock: Clock): ExtraResource {
     if (isLost(to)) return `zone ${to} is unreachable`;
     if (!failover && isLost(primary.zone))
       return `the primary zone ${primary.zone} is unreachable: to take over without it, add --failover`;
-    const { lagMs, problem, missing, obstacle: cannotRun } = await lagIn(to, namespace);
+    const { lagMs, problem, obstacle: cannotRun } = await lagIn(to, namespace);
     // Once the primary is lost, an obstacle in the target can be removed after the takeover too.
     if (!failover)
       return (
         moveObstacle(geoWorkloads(objects.view, namespace, primary)) ??
         (cannotRun && `zone ${to} is not ready: ${cannotRun}`)
       );
-    if (lagMs !== undefined && missing === undefined) return undefined;
-    if (lagMs !== undefined || withoutSnapshots === true) {
-      const { report } = federation.zones().find(({ name }) => name === to) ?? {};
-      const level = to === ownZone(store.view) ? levelOf(store.view) : (report?.level ?? 0);
-      return level >= levelWith('partial-failover')
-        ? undefined
-        : `zone ${to} lacks a snapshot (${problem}). To take over without it, upgrade ${to} and run skein upgrade finish there`;
-    }
+    if (lagMs !== undefined || withoutSnapshots === true) return undefined;
     const target = failoverTarget(store.view, namespace, primary);
     if (!standbysOf(primary).includes(to))
       return `zone ${to} has no snapshots of ${namespace}: the standby is ${target ?? 'missing'}`;

@@ -6,6 +6,7 @@ import type { Clock, Result } from '../../../runtime/index.ts';
 import type { Store } from '../../../consensus/index.ts';
 import type { ExtraColumn, ExtraResource } from '../../api/extra-resources.ts';
 import { charterOf, ownZone, type Charter } from '../../objects/federation/charter.ts';
+import { describeOldZone } from '../../objects/federation/old-zones.ts';
 import { serverNameOf } from '../../objects/federation/server-names.ts';
 import { failoverStatesOf, type FailoverState } from '../../objects/federation/zone-records.ts';
 import { isRemoved } from '../../zone/federation/distribution/zone-outages.ts';
@@ -133,8 +134,10 @@ function zoneObject(
         price: status.price,
         spending: status.spending,
         writable: status.hasQuorum,
+        formatLevel: status.level,
         ...(status.endpoints !== undefined && { publicEndpoints: status.endpoints }),
       }),
+      ...(observation?.isTooOld === true && { refusal: describeOldZone(name) }),
       votes: charter?.voters.includes(name) ?? true,
       homeOf: homes.map(([namespace]) => namespace).sort(),
       ...(observation?.roundTripMs !== undefined && {

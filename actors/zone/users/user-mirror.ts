@@ -4,7 +4,7 @@
 //                                       B writes the difference, unless another of its peers has written meanwhile
 
 import { z } from 'zod';
-import { atRevision, levelWith, type Operation } from '../../../consensus/index.ts';
+import { atRevision, type Operation } from '../../../consensus/index.ts';
 import { respondToZone, type FederationLinks } from '../../../mesh/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import { BARRIER_TIMEOUT_MS, renewLogin } from '../../objects/users/record-changes.ts';
@@ -113,9 +113,7 @@ export async function pullUsers(ports: UserMirrorDependencies, zone: string): Pr
 export const mirroringZones = ({ federation }: UserMirrorDependencies): readonly string[] =>
   federation
     .zones()
-    .filter(
-      ({ isReachable, report }) => isReachable && (report?.level ?? Infinity) >= levelWith('users'),
-    )
+    .filter(({ isReachable }) => isReachable)
     .map((zone) => zone.name);
 
 /** Has all zones mirror this zone's records. Resolves with the zones that have not. */

@@ -47,6 +47,9 @@ export function zonesAdvice(zones: readonly ZoneObject[]): string {
   if (zones.some(({ status }) => status.ownZoneRemoved === true)) {
     return 'The other zones no longer accept this zone: it was removed from the federation, or they were reinstalled. skein doctor says how to join again or continue alone.\n';
   }
+  const refusals = zones.flatMap(({ status }) => status.refusal ?? []);
+  if (refusals.length > 0)
+    return refusals.map(({ title, remedy }) => `The ${title}: ${remedy}.\n`).join('');
   if (zones.length === 1) {
     return 'One zone. To federate another: run skein machines add --zone NAME USER@HOST; or skein token create --new-zone NAME here, then skein join ADDRESS --token TOKEN there\n';
   }

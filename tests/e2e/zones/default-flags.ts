@@ -125,45 +125,35 @@ async function failover(start: Start): Promise<void> {
   await untilAllowed(paris, 'get', 'configmap', 'after-failover', '-n', 'shop', '--zone', 'all');
 }
 
-/** Release 0.2.0 federated three zones with wildcard addresses, and spread a namespace. */
+/** Release 0.5.0 federated two zones and spread a namespace. Both are upgraded, and only one is finished. */
 async function upgrade(start: Start, released: string): Promise<void> {
   let paris = await start('b', ['--zone=paris'], '', released);
-  const token = await tokenFor(paris, 'aws');
-  let aws = await start('d', joining(PUBLIC_ADDRESS.b), token, released);
-  let office = await start(
-    'a',
-    joining(PUBLIC_ADDRESS.b),
-    await tokenFor(paris, 'office'),
-    released,
-  );
-  assert.deepEqual((await zoneAt(aws, 'paris')).spec.addresses, ['0.0.0.0:7460']);
+  let aws = await start('d', joining(PUBLIC_ADDRESS.b), await tokenFor(paris, 'aws'), released);
   await must(paris, 'spread', 'shop');
-  await Promise.all([paris, aws, office].map((peer) => peer.stop()));
-
-  paris = await start('b');
-  aws = await start('d', joining(PUBLIC_ADDRESS.b), token);
-  await untilPublished(aws, 'paris', PUBLIC_ADDRESS.b);
-  await untilPublished(paris, 'aws', PUBLIC_ADDRESS.d);
   await untilAllowed(paris, 'get', 'pods', '-n', 'shop', '--zone', 'aws');
+  await Promise.all([paris, aws].map((peer) => peer.stop()));
 
-  // Started without --join, as an installed service is, a zone that never had a link knows no address at all.
-  office = await start('a');
-  assert.match(
-    (await office.skein('zones')).err,
-    /No address of zone \w+ is known.*skein zones join/,
-  );
-  await must(office, 'zones', 'join', PUBLIC_ADDRESS.b, '--token', await tokenFor(paris, 'office'));
-  await untilReachable(office, 'aws');
+  [paris, aws] = [await start('b'), await start('d')];
+  await untilAllowed(paris, 'upgrade', 'finish');
+  await untilAllowed(aws, 'create', 'configmap', 'later', '-n', 'shop');
+  await untilAllowed(paris, 'get', 'configmap', 'later', '-n', 'shop', '--zone', 'aws');
 }
 
-/** The accepting zone runs release 0.2.0 behind NAT and publishes a wildcard. */
+/** The accepting zone runs release 0.5.0 behind NAT. Each zone spreads to the other, but not into a private namespace. */
 async function mixed(start: Start, released: string): Promise<void> {
   await mapOneToOne('c', '192.0.2.12', '10.2.0.2');
   const paris = await start('c', ['--zone=paris'], '', released);
   const office = await start('a', joining('192.0.2.12'), await tokenFor(paris, 'office'));
   await untilReachable(paris, 'office');
+  await must(office, 'create', 'namespace', 'private');
+  await must(office, 'create', 'secret', 'generic', 'own', '-n', 'private');
+  await must(paris, 'spread', 'private');
   await must(office, 'spread', 'shop');
   await untilAllowed(office, 'get', 'pods', '-n', 'shop', '--zone', 'paris');
+  await must(paris, 'spread', 'blog');
+  await untilAllowed(paris, 'get', 'pods', '-n', 'blog', '--zone', 'office');
+  const read = await paris.skein('get', 'secret', 'own', '-n', 'private', '--zone', 'office');
+  assert.match(read.err, /forbidden/i);
 }
 
 /** A firewall lets the request to join through, but no further connection. */

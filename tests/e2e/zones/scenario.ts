@@ -15,7 +15,7 @@ export const scenarioTrouble = (): string | undefined =>
   sandboxTrouble() ??
   (tryInside(NAT_PROBE) ? undefined : 'iproute2, nftables or masquerading is missing');
 
-/** Rejects with the failed step and the peers' logs. `released` is the program of release 0.2.0. */
+/** Rejects with the failed step and the peers' logs. `released` is the program of release 0.5.0. */
 export async function runScenario(scenario: Scenario, released = ''): Promise<void> {
   const program = fileURLToPath(new URL('./default-flags.js', import.meta.url));
   await promisify(execFile)(process.execPath, [program, scenario, released], {

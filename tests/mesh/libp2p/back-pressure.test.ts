@@ -56,6 +56,7 @@ describe('a slow reader holds back the sender', () => {
         mesh,
         others: () => [index === 0 ? other.known : { ...other.known, addresses: [] }],
         onOthers: () => () => undefined,
+        oldestLevel: 5,
         own: () => ({ zone: zone.known.name, charter: 1, level: 5, hasQuorum: true, voters }),
         clock,
         random,

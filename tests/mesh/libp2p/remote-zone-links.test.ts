@@ -11,6 +11,7 @@ interface TestZone {
   readonly name: string;
   readonly authority: TestAuthority;
   readonly peers: readonly TestPeer[];
+  readonly level?: () => number;
 }
 
 const knownZone = ({ name, authority, peers }: TestZone): KnownZone => ({
@@ -42,10 +43,11 @@ describe('zones over real sockets', () => {
       mesh: peer.mesh,
       others: () => others,
       onOthers: () => () => undefined,
+      oldestLevel: 5,
       own: () => ({
         zone: zone.name,
         charter: 1,
-        level: 2,
+        level: zone.level?.() ?? 5,
         hasQuorum: true,
         voters: [zone.peers[0]!.identity.peer],
       }),
@@ -59,6 +61,43 @@ describe('zones over real sockets', () => {
 
   afterEach(async () => {
     for (const one of running.splice(0)) await one.stop();
+  });
+
+  it('exchange only heartbeats while one is below the oldest level, and work once it has finished', async () => {
+    let level = 4;
+    const [office, paris] = [
+      await raise('office', 2),
+      { ...(await raise('paris')), level: () => level },
+    ];
+    const atParis = tie(paris, paris.peers[0]!, [knownZone(office)]);
+    const atOffice = office.peers.map((peer) => tie(office, peer, [knownZone(paris)]));
+    const all = [atParis, ...atOffice];
+    for (const ties of all)
+      ties.handle('offer', (from, _ask, stream) => respondToZone(stream, from));
+    const answers = async (): Promise<boolean[]> => {
+      const asked = all.map((ties) => {
+        const zone = ties === atParis ? 'office' : 'paris';
+        return requestFromZone(ties, clock, {
+          zone,
+          service: 'offer',
+          ask: 0,
+          answer: z.string(),
+          withinMs: 60_000,
+        });
+      });
+      return (await Promise.all(asked)).map((answer) => answer.ok);
+    };
+    const seen = () => atOffice.map((ties) => ties.zones()[0]);
+    await eventually(() => seen().every((zone) => zone?.isTooOld), 'both peers know its level');
+    await eventually(() => atParis.zones()[0]?.isReachable === true, 'paris has a link');
+    deepEqual(
+      seen().map((zone) => zone?.isReachable),
+      [false, false],
+    );
+    deepEqual(await answers(), [false, false, false]);
+    level = 5;
+    await eventually(() => seen().every((zone) => zone?.isReachable), 'paris is accepted');
+    deepEqual(await answers(), [true, true, true]);
   });
 
   it('are linked when one dials and the other cannot be dialled', async () => {

@@ -1,7 +1,6 @@
 // The claim of a Deployment, which all zones share, outlasts a zone that loses it or deletes it for no user.
 
 import assert from 'node:assert/strict';
-import { writeResponse } from '../../../actors/api/federation/write-protocol.ts';
 import type { Stored } from '../../../actors/kinds/kinds.ts';
 import { spreadOf } from '../../../actors/objects/federation/charter.ts';
 import { originKey } from '../../../actors/objects/federation/mirror-origins.ts';
@@ -9,7 +8,6 @@ import { administratorsOf } from '../../../actors/objects/federation/zone-admini
 import { isEnding } from '../../../actors/objects/finalizers.ts';
 import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
 import type { Operation } from '../../../consensus/index.ts';
-import { requestFromZone } from '../../../mesh/index.ts';
 import { unwrap } from '../../../runtime/index.ts';
 import { APPS, CLAIMS, workload } from '../zones/shop.ts';
 import { ZONES } from '../zones/three-zones.ts';
@@ -60,28 +58,9 @@ describe("a Deployment's geo-replicated claim", () => {
     await shop.isProtected('Replicated');
   });
 
-  it('stays when a zone replays its deletion without a record', async () => {
-    const { clock } = shop.zones.of('paris').up()[0]!.life.host;
-    const replayed = requestFromZone(shop.peer('paris').federation, clock, {
-      zone: 'aws',
-      service: 'write',
-      ask: {},
-      message: {
-        method: 'DELETE',
-        path: `${CLAIMS}/data`,
-        query: '',
-        headers: {},
-        body: Buffer.alloc(0),
-        user: { name: 'late-edits', groups: ['system:masters'] },
-      },
-      answer: writeResponse,
-      withinMs: 10_000,
-    });
-    assert.equal(unwrap(await shop.settle(replayed)).status, 403);
-    assert.ok(isEverywhere());
-  });
-
   it('returns to a new home zone that never had it, and so does its Deployment', async () => {
+    // The zone that has mirrored furthest becomes the home zone, which after this pause is the office.
+    await shop.zones.pass(2_500);
     await shop.evacuate('aws');
     const home = (): string | undefined => spreadOf(shop.peer('paris').store.view, 'shop')?.home;
     await shop.until('the home zone has moved', () => home() !== 'aws');

@@ -1,6 +1,7 @@
 // Two simulated zones that share the namespace `shop`, with the steps that tests of workloads take there.
 
 import assert from 'node:assert/strict';
+import { SHARE_WITH } from '../../../actors/objects/federation/private-namespaces.ts';
 import { isPodActive, isPodReady } from '../../../actors/kinds/pod/pod-status.ts';
 import { formatBehalf } from '../../../actors/objects/store/write-origin.ts';
 import { spreadOf } from '../../../actors/objects/federation/charter.ts';
@@ -78,7 +79,17 @@ export async function openShop(seed: number, createdIn: readonly string[] = ['pa
   };
 
   for (const zone of createdIn)
-    await send('POST', '/api/v1/namespaces', { metadata: { name: 'shop' } }, zone);
+    await send(
+      'POST',
+      '/api/v1/namespaces',
+      {
+        metadata: {
+          name: 'shop',
+          ...(zone !== 'paris' && { annotations: { [SHARE_WITH]: 'paris' } }),
+        },
+      },
+      zone,
+    );
   const spec = { zones: ['office', 'paris'], prefer: 'order' };
   await send('POST', PLACEMENTS, { metadata: { name: 'placement' }, spec });
   await until(

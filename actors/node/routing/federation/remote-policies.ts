@@ -44,7 +44,7 @@ export function identityOfPod(records: Records, zone: string, pod: Stored<'Pod'>
     : { type: 'foreign-pod' };
 }
 
-/** The client of a connection from `zone`. A zone of 0.2.0 sends only the address. */
+/** The client of a connection from `zone`. An external client has only its address. */
 export function remoteClientEnd(
   view: Pick<PolicyView, 'get'>,
   records: Records,

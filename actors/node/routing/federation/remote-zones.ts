@@ -21,7 +21,7 @@ export interface ServingZone {
   readonly name: string;
   /** The number of ready endpoints. */
   readonly pods: number;
-  /** Undefined for a zone that has not finished its upgrade from 0.2.0. */
+  /** Undefined until the zone has reported on the Service. */
   readonly report: EndpointReport | undefined;
 }
 

@@ -19,7 +19,7 @@ import type { ConnectionEnd } from '../policies/verdict.ts';
 import type { Route } from '../route-table.ts';
 import { createFlowTracker } from './datagram-flows.ts';
 import type { LocalClient } from './local-clients.ts';
-import { identityOfPod, remoteEnd, remotePodEnd } from './remote-policies.ts';
+import { identityOfPod, remotePodEnd } from './remote-policies.ts';
 import type { RemoteZones, ServingZone } from './remote-zones.ts';
 
 /** How many zones are tried for one connection. */
@@ -56,7 +56,7 @@ function allowedGroups(
   const network = networkOf(records);
   const allows = (to: ConnectionEnd, at: number | undefined): boolean =>
     at !== undefined && refusalIn(view, { from, to, port: at, protocol }, 'out') === undefined;
-  if (report === undefined) return allows(remoteEnd(network), port) ? 'all' : [];
+  if (report === undefined) return [];
   const portOf = ({ served }: EndpointGroup): number | undefined =>
     remotePod || isVirtual ? port : served.find(({ name }) => name === portName)?.port;
   const named = remotePod && report.pods.find(({ name }) => name === remotePod.name);
@@ -79,13 +79,13 @@ function targetIn(
   let identity: ClientIdentity | undefined;
   if (typeof client !== 'string') identity = identityOfPod(options.records, zone.name, client);
   else if (client !== 'external') identity = { type: client };
-  const common = { namespace, service, port, client: address, ...(identity && { identity }) };
-  if (zone.report === undefined) {
-    return protocol === 'TCP' && !remotePod ? { to: 'service', ...common } : undefined;
-  }
   return {
     to: 'endpoint',
-    ...common,
+    namespace,
+    service,
+    port,
+    client: address,
+    ...(identity && { identity }),
     protocol,
     ...(remotePod && { pod: remotePod.name }),
     ...(groups !== 'all' && { groups: [...groups] }),

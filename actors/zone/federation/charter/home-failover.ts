@@ -11,7 +11,7 @@ export interface MirrorProgress {
   readonly revision: number;
   /** The namespaces that the zone has once mirrored completely. */
   readonly namespaces: readonly string[];
-  /** The term of each of these mirrors, or 0 if it has missed a change since. Zones of 0.4.0 and earlier omit it. */
+  /** The term of each of these mirrors, or 0 if it has missed a change since. */
   readonly terms?: Readonly<Record<string, number>> | undefined;
 }
 

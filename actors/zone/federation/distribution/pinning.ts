@@ -17,7 +17,7 @@ import {
 import { primaryOf } from '../../../objects/federation/primary-record.ts';
 import { templateClaims } from '../../../objects/federation/template-claims.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
-import { creationOf, volumeReports } from '../../../objects/federation/volume-reports.ts';
+import { creationOf } from '../../../objects/federation/volume-reports.ts';
 import {
   countsOf,
   distributionOf,
@@ -36,7 +36,7 @@ export interface Pin {
   readonly claims: NonNullable<ReplicaDistribution['claims']>;
   /**
    * The zones to pin the Deployment to. Empty while no claim has a zone yet. There are several only by the user's
-   * choice, or by a decision of release 0.2.0.
+   * choice, or where the Deployment already ran on volumes in several zones.
    */
   readonly zones: readonly string[];
 }
@@ -71,23 +71,13 @@ function pinnedZones(view: ObjectView, records: Records, claim: Claim): readonly
   });
 }
 
-/**
- * The zones that may hold the claim's data. This includes a zone that runs the claim's pods but sends no volume
- * reports, as in release 0.2.0.
- */
+/** The zones that may hold the claim's data. */
 function dataZones(view: ObjectView, records: Records, claim: Claim): readonly string[] {
-  const { namespace, name } = claim.metadata;
-  const reports = volumeReports(records, namespace, name);
-  const pinned = pinnedZones(view, records, claim);
-  const running = deploymentsMounting(view, namespace, name).flatMap((one) =>
-    runningZones(records, one),
-  );
-  const unreported = (pinned.length > 0 ? pinned : running).filter(
-    (zone) => zone !== ownZone(records) && !reports.has(zone),
-  );
-  const zones = [...new Set([...zonesWithVolume(records, claim), ...unreported])].sort();
+  const zones = zonesWithVolume(records, claim);
   // The pinned zone may be provisioning the volume right now.
-  return zones.length > 0 ? zones : pinned.toSorted().slice(0, 1);
+  return zones.length > 0
+    ? zones.toSorted()
+    : pinnedZones(view, records, claim).toSorted().slice(0, 1);
 }
 
 /** The claim's primary zone, once no other zone to which it was pinned can still create a volume. */

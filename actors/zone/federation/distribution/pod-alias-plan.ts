@@ -38,22 +38,15 @@ const costOf = ({ ports }: WantedAlias): number => Math.max(1, ports.length);
 
 /** The pods that other zones report, and what the Service's owner must know about those that they do not report. */
 function reportedPods(
-  { metadata, spec }: Stored<'Service'>,
+  { metadata }: Stored<'Service'>,
   records: StoreView,
 ): { readonly wanted: readonly WantedAlias[]; readonly problems: readonly string[] } {
   const { namespace, name } = metadata;
   const spread = spreadOf(records, namespace);
-  const needsReport =
-    spec?.clusterIP === 'None' || (spec?.ports ?? []).some(({ protocol }) => protocol === 'UDP');
   const problems: string[] = [];
   const zones = spread?.among.filter((zone) => zone !== spread.self) ?? [];
   const wanted = zones.flatMap((zone) => {
-    const { ready, endpoints } = serviceRecordOf(records, zone, namespace, name);
-    if (endpoints === undefined && ready > 0 && needsReport) {
-      problems.push(
-        `the pods in zone ${zone} get no DNS names and no UDP traffic from this zone: upgrade zone ${zone}, and run skein upgrade finish there`,
-      );
-    }
+    const { endpoints } = serviceRecordOf(records, zone, namespace, name);
     if (endpoints?.isTruncated === true) {
       problems.push(
         `zone ${zone} describes only some of its pods, at most ${REPORTED_LIMIT}: the others have no DNS names in this zone, and egress rules do not select them; split the Service`,

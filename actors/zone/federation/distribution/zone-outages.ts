@@ -5,6 +5,7 @@ import type { ZoneObservation } from '../../../../mesh/index.ts';
 import { charterOf, ownZone } from '../../../objects/federation/charter.ts';
 import type { ZoneOutage } from '../../../objects/federation/failover-records.ts';
 import { failoverStateOf } from '../../../objects/federation/zone-records.ts';
+import { describeOldZone } from '../../../objects/federation/old-zones.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { stoppingWith } from './stopping-workloads.ts';
 
@@ -32,7 +33,8 @@ export const REJOIN =
   'to join again, create a token there with `skein token create --new-zone NAME` and run `skein zones join` here; ' +
   'to continue alone, run `skein zones recover`, then `skein zones remove` for each other zone';
 
-function causeOf({ name, isReachable, isRefused }: ZoneObservation, wasRemoved: boolean) {
+function causeOf({ name, isReachable, isRefused, isTooOld }: ZoneObservation, wasRemoved: boolean) {
+  if (isTooOld === true) return describeOldZone(name);
   const remove = `\`skein zones remove ${name}\``;
   if (wasRemoved) {
     const title = `zone ${name} is unreachable: ${REMOVED}`;

@@ -37,7 +37,7 @@ const change = z.object({
 });
 export type Change = z.infer<typeof change>;
 
-/** The uids of deleted objects, by store key. Absent if the publisher records no deletions. */
+/** The uids of deleted objects, by store key. Absent in the lists of a zone that is not the home zone. */
 const deleted = z.array(z.tuple([z.string(), z.array(z.string()).readonly()])).optional();
 
 export const publisherMessage = z.discriminatedUnion('type', [

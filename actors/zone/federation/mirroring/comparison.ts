@@ -1,7 +1,4 @@
 // Compares the publisher's full list of a namespace with this zone's mirror. Pure.
-//
-// The list of a home zone without deletion records can cause deletions, so there is a safety limit: such a zone must
-// not empty the others if it comes back without its data.
 
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { KindId, KubernetesObject, ObjectKey } from '../../../kinds/kinds.ts';
@@ -10,14 +7,7 @@ import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { isOptionalKind, yieldsToMirror } from '../../../objects/federation/mirrored-kinds.ts';
 import { readOrigin } from '../../../objects/federation/mirror-origins.ts';
 import { originsPrefix } from '../../../objects/federation/record-prefixes.ts';
-import { isExpiringJob } from './missing-objects.ts';
 import { prefixesOf, rangeOf } from './published-keys.ts';
-
-/**
- * If a list lacks more mirrored objects than this, and more than `LACKING_FRACTION` of all, none is deleted automatically.
- */
-const LACKING_LIMIT = 10;
-const LACKING_FRACTION = 1 / 5;
 
 export interface Listed {
   /** The zone that published the list. */
@@ -42,20 +32,13 @@ export interface Comparison {
   readonly wanted: readonly string[];
   /** Keys that exist here but not at the publisher. */
   readonly lacking: readonly string[];
-  /** Whether an operator must approve those deletions that the publisher has not recorded. */
-  readonly isBraked: boolean;
+  /** Whether the publisher lacks objects in a new epoch of its Raft log, as after a restore. */
+  readonly mayBeRestored: boolean;
   /** The listed kinds that this release of Skein does not know. */
   readonly unknown: readonly string[];
 }
 
 const isObject = (key: string): boolean => key.startsWith('/registry/');
-
-/** Whether the object is a Job that its history limit or its time to live deletes as a matter of course. */
-function expires(view: ObjectView, at: string): boolean {
-  const key = parseStoreKey(at);
-  const job = key?.kind === 'Job' ? view.get('Job', key.namespace, key.name) : undefined;
-  return job !== undefined && isExpiringJob(job);
-}
 
 export function compare(view: ObjectView, records: StoreView, listed: Listed): Comparison {
   const { keys, teller, namespace, isHome, kinds, isAdopting, isSameLog } = listed;
@@ -86,12 +69,8 @@ export function compare(view: ObjectView, records: StoreView, listed: Listed): C
     .map(({ key }) => key)
     .filter((key) => !isObject(key) || readOrigin(records, key) !== undefined);
   const lacking = here.filter((key) => !keys.has(key));
-  const mirrors = here.filter(isObject).length;
-  const lost = lacking.filter(isObject).length;
-  const unexpected = lacking.filter((key) => isObject(key) && !expires(view, key)).length;
-  const isMuch = unexpected > LACKING_LIMIT && unexpected > mirrors * LACKING_FRACTION;
-  const isBraked = isMuch || (lost > 0 && !isSameLog);
-  return { conflicts, shadowed, wanted, lacking, isBraked, unknown: [...unknown] };
+  const mayBeRestored = !isSameLog && lacking.some(isObject);
+  return { conflicts, shadowed, wanted, lacking, mayBeRestored, unknown: [...unknown] };
 }
 
 /** The mirrored objects that something other than mirroring has removed from this zone. */

@@ -36,7 +36,8 @@ export async function handOver(
     // This zone's successor has been succeeded in turn, so no zone knows what it had mirrored. All objects become
     // mirrors, and the deletion records tell the deleted ones from those that the home zone never received.
     const all = { namespace, home, known: records.revision(), kinds, knownKinds: kinds };
-    if (message.deleted !== undefined && hasOriginals(records, namespace))
+    const isOfHomeZone = message.deleted !== undefined;
+    if (isOfHomeZone && hasOriginals(records, namespace))
       await write(formerOriginals(view, records, all));
     return;
   }

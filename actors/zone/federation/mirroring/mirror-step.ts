@@ -44,8 +44,6 @@ export type RemovalCause =
   | 'accepted'
   /** It is a finished Job with a history limit or a time to live. */
   | 'expired'
-  /** The home zone lacks the object, and its format level has no deletion records. */
-  | 'unrecorded'
   /** This zone no longer has the namespace, or no longer mirrors the kind. */
   | 'not-spread';
 

@@ -4,9 +4,6 @@
 //   it is of a spread that has ended, and has no data here             -->  removed here too
 //   the home zone never received it, or it is a claim in use           -->  created there again
 //   otherwise                                                          -->  kept, and reported
-//
-// A home zone below format level 5 has no deletion records. Its word is taken, except for replicated data: releases
-// 0.3.0 and 0.4.0 delete a claim when they drop their own standby.
 
 import type { Job } from 'kubernetes-types/batch/v1.d.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
@@ -29,8 +26,8 @@ import type { MirrorChange, RemovalCause } from './mirror-step.ts';
 
 export interface HomeEvidence {
   readonly home: string;
-  /** The uids of the objects that were deleted, by store key. Undefined if the home zone records no deletions. */
-  readonly deleted: ReadonlyMap<string, readonly string[]> | undefined;
+  /** The uids of the objects that were deleted, by store key. */
+  readonly deleted: ReadonlyMap<string, readonly string[]>;
 }
 
 export interface MirrorFacts extends HomeEvidence {
@@ -89,21 +86,15 @@ function hasOwnData(view: ObjectView, mirror: Mirror): boolean {
   return mirror.key.kind === 'Namespace' || (volume !== undefined && !isStandby(volume));
 }
 
-/** The primary zone never drops the volume as a standby, so only a user can have deleted the claim there. */
-const isDeletedInPrimary = ({ records, home }: MirrorFacts, mirror: Mirror): boolean =>
-  primaryOf(records, mirror.key.namespace)?.zone === home && !isInherited(mirror, home);
-
 /** Undefined if nothing shows that the object should be gone. */
 function removalCause(facts: MirrorFacts, mirror: Mirror): RemovalCause | undefined {
   const { view, records, deleted } = facts;
-  const isRecorded = deleted?.get(mirror.at)?.includes(mirror.uid) === true;
+  const isRecorded = deleted.get(mirror.at)?.includes(mirror.uid) === true;
   if (isRecorded || isEnding(mirror.object)) return 'deleted';
   if (records.get(acceptedKey(namespaceOf(mirror.key))) !== undefined) return 'accepted';
   if (hasExpired(mirror)) return 'expired';
   if (facts.hasMissedEnd === true && !hasOwnData(view, mirror)) return 'not-spread';
-  if (deleted !== undefined) return undefined;
-  const isDoubtful = hasReplicatedData(view, mirror) && !isDeletedInPrimary(facts, mirror);
-  return isDoubtful ? undefined : 'unrecorded';
+  return undefined;
 }
 
 /** Whether the home zone may get the object again without a user's decision. */
@@ -111,7 +102,7 @@ function mayRestore(facts: MirrorFacts, mirror: Mirror): boolean {
   const { view, records, home, deleted } = facts;
   const { at, key } = mirror;
   // Another object of this name was deleted, which may have been a restored copy of this one.
-  if (deleted?.has(at) === true && isInherited(mirror, home)) return false;
+  if (deleted.has(at) && isInherited(mirror, home)) return false;
   if (RUNS_ONCE.has(key.kind) && runsElsewhere(records, key)) return false;
   if (key.kind !== 'PersistentVolumeClaim') return isInherited(mirror, home);
   const primary = primaryOf(records, key.namespace);
@@ -119,7 +110,6 @@ function mayRestore(facts: MirrorFacts, mirror: Mirror): boolean {
   // A claim whose volume the primary zone gives up would come back empty.
   if (hasReplicatedData(view, mirror) && !isListed) return false;
   const isPrimary = primary?.zone === ownZone(records);
-  if (deleted === undefined && !isPrimary && primary?.zone !== home) return false;
   if (isInherited(mirror, home)) return true;
   return isListed && isPrimary && isMountedByWorkload(view, key);
 }
@@ -141,7 +131,7 @@ function recordChanges(
 
 /** The home zone's deletion records, to be stored in this zone. */
 export const receivedDeletions = ({ records, deleted }: MirrorFacts): readonly Change[] =>
-  [...(deleted ?? [])].flatMap(([at, uids]) => {
+  [...deleted].flatMap(([at, uids]) => {
     const key = parseStoreKey(at);
     return key === undefined ? [] : recordChanges(records, key, uids);
   });
@@ -154,7 +144,7 @@ export function withCause(facts: MirrorFacts, change: Change): readonly MirrorCh
   const living = value && (JSON.parse(value) as KubernetesObject).metadata?.uid;
   const mirror = mirrorAt(facts, at);
   const cause = mirror && mirror.uid !== living ? removalCause(facts, mirror) : undefined;
-  const uids = [...(facts.deleted?.get(at) ?? [])];
+  const uids = [...(facts.deleted.get(at) ?? [])];
   if (cause !== undefined && value === undefined) uids.push(mirror!.uid);
   return [...recordChanges(facts.records, key, uids, living), { key: at, revision, value, cause }];
 }
@@ -167,12 +157,8 @@ export interface MissingPlan {
   readonly held: readonly string[];
 }
 
-/** Decides about the keys that a complete list lacks. `isBraked`: so many are missing that only evidence counts. */
-export function planMissing(
-  facts: MirrorFacts,
-  lacking: Iterable<string>,
-  isBraked: boolean,
-): MissingPlan {
+/** Decides about the keys that a complete list lacks. */
+export function planMissing(facts: MirrorFacts, lacking: Iterable<string>): MissingPlan {
   const removals: MirrorChange[] = [];
   const restored: string[] = [];
   const held: string[] = [];
@@ -181,7 +167,6 @@ export function planMissing(
     const cause = mirror && removalCause(facts, mirror);
     if (mirror !== undefined && cause === undefined)
       (mayRestore(facts, mirror) ? restored : held).push(at);
-    else if (isBraked && cause === 'unrecorded') held.push(at);
     else removals.push(...withCause(facts, { key: at, revision: 0 }));
   }
   return { removals, restored, held };

@@ -38,11 +38,15 @@ export function spreadCondition(
     const more = kinds.length > KINDS_LIMIT ? [`${kinds.length - KINDS_LIMIT} more kinds`] : [];
     return kinds.length === 0 ? [] : [`Only in ${zone}: ${[...named, ...more].join('; ')}.`];
   });
-  const older = zones.filter((zone) => kindsReport.read(records, zone, namespace) === undefined);
-  const upgrade = `No report from ${older.join(', ')}: until a zone's upgrade is finished, it exchanges no Gateways, routes, Endpoints, custom resources or loaded images.`;
-  const message = [...staying, ...(older.length > 0 ? [upgrade] : [])].join(' ');
-  if (staying.length > 0) return { status: 'False', reason: 'InOneZone', message };
-  if (older.length > 0) return { status: 'Unknown', reason: 'NoReport', message };
+  if (staying.length > 0)
+    return { status: 'False', reason: 'InOneZone', message: staying.join(' ') };
+  const silent = zones.filter((zone) => kindsReport.read(records, zone, namespace) === undefined);
+  if (silent.length > 0)
+    return {
+      status: 'Unknown',
+      reason: 'NoReport',
+      message: `No report from ${silent.join(', ')} yet.`,
+    };
   return { status: 'True', reason: 'Mirrored', message: 'nothing stays in one zone' };
 }
 
@@ -85,14 +89,14 @@ export function imagesCondition(
   return { status: 'False', reason: 'Diverged', message };
 }
 
-/** Undefined unless `jobs: anywhere` waits for the upgrade of a zone. */
+/** Undefined unless `jobs: anywhere` waits for a zone's first report. */
 export function jobsCondition(
   records: StoreView,
   { metadata, spec }: Stored<'Placement'>,
 ): PlacementCondition | undefined {
   const zones = zonesWithoutAssignments(records, metadata.namespace);
   if (spec?.jobs !== 'anywhere' || zones.length === 0) return undefined;
-  const message = `jobs: anywhere is inactive, and new Jobs run in the home zone, until all zones report that they support it. No report from ${zones.join(', ')}: upgrade the peers there, and run \`skein upgrade finish\``;
+  const message = `jobs: anywhere is inactive, and new Jobs run in the home zone, until all zones have the namespace. No report from ${zones.join(', ')}: check \`skein zones\``;
   return { status: 'False', reason: 'UpgradeNeeded', message };
 }
 

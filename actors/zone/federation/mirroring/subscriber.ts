@@ -54,7 +54,7 @@ export interface SubscriberDependencies extends MirrorWriterDependencies {
 }
 
 /** A namespace whose list has arrived and some of whose objects are still in transit. */
-interface Arriving extends Pick<Comparison, 'isBraked' | 'unknown' | 'shadowed'> {
+interface Arriving extends Pick<Comparison, 'mayBeRestored' | 'unknown' | 'shadowed'> {
   readonly facts: MirrorFacts;
   /** The keys that the list lacks, and that no change has named since. */
   readonly lacking: Set<string>;
@@ -103,7 +103,7 @@ export async function mirrorZone(
     view: objects.view,
     records,
     home: zone,
-    deleted: deleted && new Map(deleted),
+    deleted: new Map(deleted),
   });
 
   const writeHere = async (changes: readonly MirrorChange[]): Promise<void> => {
@@ -171,9 +171,9 @@ export async function mirrorZone(
 
   /** Removes or restores what the list lacks. Resolves with the objects that wait for a user's decision. */
   const settleMissing = async (namespace: string, list: Arriving): Promise<readonly string[]> => {
-    const { facts, lacking, isBraked } = list;
+    const { facts, lacking } = list;
     await writeHere(receivedDeletions(facts));
-    const { removals, restored, held: undecided } = planMissing(facts, lacking, isBraked);
+    const { removals, restored, held: undecided } = planMissing(facts, lacking);
     const lost = lostMirrors(records).filter((key) => namespaceOf(key) === namespace);
     const spent = [...lost.map(storeKey), acceptedKey(namespace)];
     const isHome = spreadOf(records, namespace)?.home === zone;
@@ -194,10 +194,10 @@ export async function mirrorZone(
   const finish = async (namespace: string, list: Arriving): Promise<void> => {
     arriving.delete(namespace);
     if (list.withheld !== undefined && !(await review(namespace, list))) return;
-    const { isBraked, refused, unknown, shadowed, term, epoch } = list;
+    const { mayBeRestored, refused, unknown, shadowed, term, epoch } = list;
     const lacking = await settleMissing(namespace, list);
     await report(namespace, { refused, unknown, shadowed, lacking });
-    const isInDoubt = isBraked && lacking.length > 0;
+    const isInDoubt = mayBeRestored && lacking.length > 0;
     if (refused.size === 0 && !isInDoubt) await setSynced(namespace, term, epoch);
     else if (refused.size > 0) {
       // Accept the home zone's new epoch, although some objects could not be written yet.

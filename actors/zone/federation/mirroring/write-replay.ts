@@ -204,7 +204,7 @@ function planCreation({ view, records, key }: LocalObject, home: string): Planne
   const present: KubernetesObject | undefined = view.get(kind, namespace, name);
   if (present === undefined) return 'it has been deleted here since';
   if (RUNS_ONCE.has(kind) && kindsReport.read(records, home, namespace) === undefined) {
-    return `it runs here, and ${home} would run it again: finish the upgrade of that zone`;
+    return `it runs here, and ${home} would run it again: it has not reported on the namespace yet`;
   }
   const portable = mirrorOf(view.kinds(), kind, present, undefined);
   if (typeof portable === 'string') return portable;

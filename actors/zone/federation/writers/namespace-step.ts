@@ -31,7 +31,7 @@ import type { Note } from '../../duties/controller.ts';
 import { lockCompare, type DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import { NOT_FENCED } from '../charter/takeover-rule.ts';
-import { desiredPrimary, STANDBY_TIMEOUT_MS, supportsReplication } from './primary-plan.ts';
+import { desiredPrimary, STANDBY_TIMEOUT_MS } from './primary-plan.ts';
 import { needsEvidence, nextPrimary } from './takeover-plan.ts';
 import type { FenceEvidence, StandbyObservation } from './takeover-plan.ts';
 import { geoVolumesOf, nextObjectWrites } from './volume-plan.ts';
@@ -307,11 +307,7 @@ export function createNamespaceStep(
     const isUseless =
       phaseOf(known) !== 'forced' &&
       missingObjectOf({ view: objects.view, records, namespace }, known) !== undefined;
-    // A zone of an earlier release may have changed the voters without a new version of the fence.
-    const isWatching =
-      !isUseless &&
-      needsEvidence(known, self, seen) &&
-      federation.zones().every((one) => !one.isReachable || supportsReplication(one));
+    const isWatching = !isUseless && needsEvidence(known, self, seen);
     if (!isWatching) evidence = undefined;
     else if (evidence === undefined) {
       const freeAt = await collectFenceEvidence(deps, charter, namespace);

@@ -1,6 +1,6 @@
 // What the primary zone records in the charter: its volumes, their standby, automatic failover, and an evacuation. Pure.
 
-import { levelWith, type StoreView } from '../../../../consensus/index.ts';
+import type { StoreView } from '../../../../consensus/index.ts';
 import type { ZoneObservation } from '../../../../mesh/index.ts';
 import type { ObjectKey, Stored } from '../../../kinds/kinds.ts';
 import { maxDataLossMs } from '../../../kinds/skein/placement-fields.ts';
@@ -66,10 +66,6 @@ export interface PrimaryFacts {
   readonly volumes?: ReadonlyMap<string, VolumeStatus>;
 }
 
-/** A zone of an earlier release would neither keep the record nor respect it. */
-export const supportsReplication = ({ report }: ZoneObservation): boolean =>
-  (report?.level ?? 0) >= levelWith('geo-volumes');
-
 const describe = ({ metadata, spec }: Stored<'PersistentVolume'>): ReplicatedClaim => ({
   id: metadata.name,
   storage: spec?.capacity?.['storage'] ?? '0',
@@ -102,16 +98,13 @@ function homeUidsOf(
 
 /** A missing volume stays listed until its claim is deleted, since its standby may have the only data. */
 function claimsOf(facts: PrimaryFacts, listed: PrimaryRecord['claims']): PrimaryRecord['claims'] {
-  const { view, records, namespace, zones } = facts;
+  const { view, records, namespace } = facts;
   const isOver = ([name, claim]: readonly [string, ReplicatedClaim]): boolean =>
     view.get('PersistentVolume', '', claim.id) === undefined &&
     isOfDeletedClaim(records, { namespace, name }, claim);
   const claims = new Map(Object.entries(listed).filter((entry) => !isOver(entry)));
-  const mayBeLeftBehind = zones.every(
-    ({ report }) => (report?.level ?? 0) >= levelWith('partial-failover'),
-  );
   const isAddition = (name: string): boolean =>
-    mayBeLeftBehind && Object.keys(listed).length > 0 && !Object.hasOwn(listed, name);
+    Object.keys(listed).length > 0 && !Object.hasOwn(listed, name);
   const volumes = geoVolumesOf(view, namespace).filter(
     (volume) =>
       !isStandby(volume) && zoneThatEnded(records, namespace, volume.metadata.name) === undefined,
@@ -179,8 +172,7 @@ function standbyOf(facts: PrimaryFacts, charter: Charter, current: string | unde
   const hasSpace = (zone: string): boolean =>
     !replicationReport.read(records, zone, namespace)?.lacksSpace;
   const isFit = (zone: string): boolean =>
-    hasSpace(zone) &&
-    zones.some((one) => one.name === zone && one.isReachable && supportsReplication(one));
+    hasSpace(zone) && zones.some((one) => one.name === zone && one.isReachable);
   const kept = allowed.find((zone) => zone === current);
   if (kept !== undefined && hasSpace(kept) && unreachableMs(facts, kept) < standbyTimeoutMs)
     return kept;
@@ -252,14 +244,10 @@ function isSelfContained(
 
 /** The record that this zone wants. It leaves the record of another primary zone as it is. */
 export function desiredPrimary(facts: PrimaryFacts, charter: Charter): PrimaryRecord | undefined {
-  const { view, records, namespace, zones } = facts;
+  const { view, records, namespace } = facts;
   const known = primaryIn(charter, namespace);
   const self = spreadOf(records, namespace)?.self;
-  if (
-    self === undefined ||
-    (known === undefined ? !zones.every(supportsReplication) : known.zone !== self)
-  )
-    return known;
+  if (self === undefined || (known !== undefined && known.zone !== self)) return known;
   const claims = Object.fromEntries(
     Object.entries(claimsOf(facts, known?.claims ?? {})).map(([name, claim]) => [
       name,

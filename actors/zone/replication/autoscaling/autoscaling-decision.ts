@@ -108,14 +108,14 @@ function byMetrics(
   target: ScaleTarget,
   history: ScalingHistory,
 ): Outcome {
-  const { usages, exported, remoteReplicas, remotePods = [], nowMs } = facts;
+  const { usages, exported, remotePods = [], nowMs } = facts;
   const { minReplicas: min = 1, maxReplicas: max, metrics = [], behavior } = autoscaler.spec!;
   const { replicas } = target;
   const problem = selectorProblem(facts.view, autoscaler, target);
   if (problem !== undefined) return problem;
   const whole = { ...target, pods: [...target.pods, ...remotePods] };
   const read = metrics.map((metric) =>
-    readMetric({ autoscaler, target: whole, usages, exported, remoteReplicas, nowMs }, metric),
+    readMetric({ autoscaler, target: whole, usages, exported, nowMs }, metric),
   );
   const readings = read.filter((one): one is Reading => 'status' in one);
   const unread = read.filter((one): one is NoReading => !('status' in one));

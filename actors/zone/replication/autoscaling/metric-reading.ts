@@ -44,8 +44,6 @@ export interface Readable {
   readonly autoscaler: HorizontalPodAutoscaler;
   readonly target: ScaleTarget;
   readonly usages: ReadonlyMap<string, NodeUsage>;
-  /** How many pods of the target run in zones that report no metrics. */
-  readonly remoteReplicas?: number | undefined;
   readonly exported: CurrentMetrics;
   readonly nowMs: number;
 }
@@ -69,7 +67,7 @@ function targetOf({ averageValue, averageUtilization }: MetricTarget, resource: 
 
 /** CPU and memory, of pods or of one of their containers. */
 function readResource(
-  { autoscaler, target, usages, remoteReplicas, nowMs }: Readable,
+  { autoscaler, target, usages, nowMs }: Readable,
   measure: Measure,
   wanted: MetricTarget,
 ): (Omit<Reading, 'status'> & { readonly current: object }) | string {
@@ -84,7 +82,6 @@ function readResource(
     tolerance,
     replicas,
     pods,
-    remoteReplicas,
     metrics,
     nowMs,
   });
@@ -113,7 +110,7 @@ function readPods(
   { metric, target }: PodsMetricSource,
   now: MetricResult,
 ): Reading | NoReading {
-  const { autoscaler, remoteReplicas, nowMs } = readable;
+  const { autoscaler, nowMs } = readable;
   const { pods, replicas } = readable.target;
   const values = typeof now === 'object' ? now.pods : undefined;
   const metrics = new Map<string, PodMetric>();
@@ -137,7 +134,6 @@ function readPods(
     tolerance: toleranceOf(autoscaler),
     replicas,
     pods,
-    remoteReplicas,
     metrics,
     nowMs,
   });
@@ -152,7 +148,7 @@ function readPods(
 
 /** The number of pods that brings a total value to its target, or to the target per pod. */
 function byTotal(readable: Readable, total: number, { type, value, averageValue }: MetricTarget) {
-  const { autoscaler, remoteReplicas = 0 } = readable;
+  const { autoscaler } = readable;
   const { replicas, pods } = readable.target;
   const { up, down } = toleranceOf(autoscaler);
   const isWithin = (ratio: number): boolean => 1 - down <= ratio && ratio <= 1 + up;
@@ -169,7 +165,7 @@ function byTotal(readable: Readable, total: number, { type, value, averageValue 
   if (replicas === 0) return { replicas: Math.ceil(ratio), current };
   if (isWithin(ratio)) return { replicas, current };
   // Pods that are still starting have not lowered the value yet: counting them would scale up without end.
-  const ready = pods.filter(isPodReady).length + remoteReplicas;
+  const ready = pods.filter(isPodReady).length;
   return { replicas: sizeForLoad(ratio, ready, replicas), current };
 }
 

@@ -22,8 +22,6 @@ export interface Measured {
   readonly exported: CurrentMetrics;
   /** The target's pods in other zones. Those of a zone that did not respond have no metrics. */
   readonly remotePods?: readonly Stored<'Pod'>[];
-  /** How many more pods run in zones whose release reports no metrics. */
-  readonly remoteReplicas?: number;
 }
 
 const text = z.string().max(253);
@@ -125,7 +123,7 @@ export function withRemoteMetrics(
   own: Measured,
   { kind, object }: ScaleTarget,
   records: Pick<StoreView, 'get'>,
-  { responses, missing, outdated }: ZoneResponses<MetricsReport>,
+  { responses, missing }: ZoneResponses<MetricsReport>,
 ): Measured {
   const usages = new Map(own.usages);
   const exported = new Map(own.exported);
@@ -163,6 +161,5 @@ export function withRemoteMetrics(
   for (const [key, metric] of unmeasured.length > 0 ? exported : []) {
     if (typeof metric === 'object') exported.set(key, { ...metric, isPartial: true });
   }
-  const remoteReplicas = outdated.reduce((sum, zone) => sum + (countsIn(zone)?.available ?? 0), 0);
-  return { usages, exported, remotePods: [...remotePods, ...unmeasured], remoteReplicas };
+  return { usages, exported, remotePods: [...remotePods, ...unmeasured] };
 }

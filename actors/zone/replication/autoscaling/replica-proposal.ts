@@ -28,8 +28,6 @@ export interface ProposalInput {
   readonly tolerance: Tolerance;
   readonly replicas: number;
   readonly pods: readonly Stored<'Pod'>[];
-  /** The number of pods in zones that report no metrics. They are assumed to be as busy as the measured pods. */
-  readonly remoteReplicas?: number | undefined;
   readonly metrics: PodMetrics;
   readonly nowMs: number;
 }
@@ -125,7 +123,7 @@ export const sizeForLoad = (ratio: number, pods: number, replicas: number): numb
 
 /** The proposal, or why there is none. */
 export function proposeReplicas(input: ProposalInput): ReplicaProposal | string {
-  const { target, tolerance, replicas, pods, metrics, measure, remoteReplicas = 0 } = input;
+  const { target, tolerance, replicas, pods, metrics, measure } = input;
   if (metrics.size === 0) {
     return `unable to get metrics for resource ${measure.resource}: no metrics returned from resource metrics API`;
   }
@@ -144,7 +142,7 @@ export function proposeReplicas(input: ProposalInput): ReplicaProposal | string 
   if (idle.length === 0 && missing.length === 0) {
     return isWithin(ratio)
       ? stay
-      : { replicas: sizeForLoad(ratio, counted.size + remoteReplicas, replicas), ...seen };
+      : { replicas: sizeForLoad(ratio, counted.size, replicas), ...seen };
   }
   const busy = (uid: string): number =>
     target.type === 'average'
@@ -158,5 +156,5 @@ export function proposeReplicas(input: ProposalInput): ReplicaProposal | string 
   const softened = loadOf(all, requests, target).ratio;
   // Assumed values must not reverse the direction of scaling.
   if (isWithin(softened) || ratio > 1 !== softened > 1) return stay;
-  return { replicas: sizeForLoad(softened, all.size + remoteReplicas, replicas), ...seen };
+  return { replicas: sizeForLoad(softened, all.size, replicas), ...seen };
 }

@@ -11,14 +11,8 @@ import {
   readReport,
   updateRecord,
 } from '../../../objects/federation/zone-records.ts';
-import type { ObjectView } from '../../../objects/objects.ts';
-import {
-  availableIn,
-  needsReservation,
-  otherZonesOf,
-} from '../../../objects/replication/spread-budget.ts';
+import { needsReservation, otherZonesOf } from '../../../objects/replication/spread-budget.ts';
 import { parseWorkKey, workKey } from '../../duties/controller.ts';
-import type { Stored } from '../../../kinds/kinds.ts';
 
 type Records = Pick<StoreView, 'get'>;
 
@@ -58,21 +52,15 @@ export function updateReport(
 
 /** The sum of this zone's report and those of the other zones, without the zones that are lost. */
 export function sumReports(
-  view: ObjectView,
   records: Records,
   key: string,
   own: BudgetReport,
-  pods: readonly Stored<'Pod'>[],
 ): BudgetReport & { readonly lost: readonly string[] } {
   const zones = otherZonesOf(records, parseWorkKey(key).namespace);
   const lost = zones.filter((zone) => isZoneLost(records, zone));
   const sum = zones
     .filter((zone) => !lost.includes(zone))
-    .map((zone): BudgetReport => {
-      const report = readReport(records, reportKey(zone, key), budgetReport);
-      const healthy = report?.healthy ?? availableIn(view, records, zone, pods);
-      return report ?? { healthy, pods: healthy, scales: {} };
-    })
+    .flatMap((zone) => readReport(records, reportKey(zone, key), budgetReport) ?? [])
     .reduce(
       (all, one) => ({
         healthy: all.healthy + one.healthy,

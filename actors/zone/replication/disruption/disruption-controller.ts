@@ -99,7 +99,7 @@ export function reconcileDisruption(
     pods: pods.length,
     scales: isKnown ? scales : {},
   };
-  const { lost, ...all } = sumReports(view, records, key, own, pods);
+  const { lost, ...all } = sumReports(records, key, own);
   const { healthy: currentHealthy } = all;
   const { expected, desired } = isKnown ? expectationOf(budget, all) : { expected: 0, desired: 0 };
   const disruptionsAllowed =

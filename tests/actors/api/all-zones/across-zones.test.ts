@@ -112,11 +112,6 @@ describe('the API across zones', () => {
       assert.equal(missing(await asked), 'office=unreachable');
     });
 
-    it('says that a zone of an older release is missing', async () => {
-      zones.office.downgrade();
-      assert.equal(missing(await ask(PODS)), 'office=outdated');
-    });
-
     it('of all namespaces falls back to the spread ones where the user has no more rights', async () => {
       for (const zone of [zones.office, zones.paris]) {
         await create(zone, '/api/v1/namespaces/default/pods', webPod('private'));

@@ -31,8 +31,6 @@ const RBAC = '/apis/rbac.authorization.k8s.io/v1';
 export interface ZoneApi extends Fixture {
   /** The API with requests across zones; `gateway` is the zone's own. */
   readonly across: ApiHandler;
-  /** Lets the zone refuse users of other zones, as release 0.2.0 does. */
-  readonly downgrade: () => void;
 }
 
 export interface ZoneApis extends Record<ZoneName, ZoneApi> {
@@ -143,7 +141,7 @@ async function startZone(
   const services = { service: async () => undefined, describePod: () => undefined };
   acceptCrossZoneConnections(entrance.links, services);
   entrance.open(createHttp(across));
-  return { ...fixture, across, downgrade: () => acceptCrossZoneConnections(federation, services) };
+  return { ...fixture, across };
 }
 
 /** Each zone has the Deployment `web`, as if mirrored, a pod `web-ZONE` and a node. */

@@ -169,22 +169,6 @@ describe('replication/autoscaling', () => {
     assert.deepEqual(podsOf('ReplicaSet', 'canary-1'), ['canary']);
   });
 
-  it('counts pods of other zones as being as busy as those here', () => {
-    const pods = [testPod('a', 'ready'), testPod('b', 'ready')];
-    const metric = { value: 750, takenAtMs: NOW_MS, windowMs: 10_000 };
-    const answer = proposeReplicas({
-      measure: { resource: 'cpu' },
-      target: { type: 'utilization', percent: 50 },
-      tolerance: { up: 0.1, down: 0.1 },
-      replicas: 6,
-      pods,
-      remoteReplicas: 4,
-      metrics: new Map(pods.map(({ metadata }) => [metadata.uid, metric])),
-      nowMs: NOW_MS,
-    });
-    assert.equal(typeof answer === 'string' ? answer : answer.replicas, 9);
-  });
-
   it('follows the metrics as fast as its behaviour allows', () => {
     const policies = (...each: [string, number, number][]): HPAScalingRules => ({
       selectPolicy: 'Max',

@@ -36,19 +36,18 @@ const pod = (name: string, memoryBytes: number) => ({
 });
 
 /** The size for a target of 100 bytes, if two pods in the office use `bytes` each and two in Paris are not measured. */
-function proposed(bytes: number, paris: 'missing' | 'outdated'): unknown {
+function proposed(bytes: number): unknown {
   const report = metricsReport.parse({ pods: [pod('a', bytes), pod('b', bytes)], exported: [] });
   const others = {
     responses: new Map([['office', report]]),
-    missing: [],
-    outdated: [],
-    [paris]: ['paris'],
+    missing: ['paris'],
   };
-  const {
-    usages,
-    remotePods: pods = [],
-    remoteReplicas,
-  } = withRemoteMetrics(NOT_MEASURED, target, records, others);
+  const { usages, remotePods: pods = [] } = withRemoteMetrics(
+    NOT_MEASURED,
+    target,
+    records,
+    others,
+  );
   const measure = { resource: 'memory' };
   const proposal = proposeReplicas({
     measure,
@@ -56,7 +55,6 @@ function proposed(bytes: number, paris: 'missing' | 'outdated'): unknown {
     tolerance: { up: 0.1, down: 0.1 },
     replicas: 4,
     pods,
-    remoteReplicas,
     metrics: podMetrics(pods, usages, measure),
     nowMs: 0,
   });
@@ -65,13 +63,8 @@ function proposed(bytes: number, paris: 'missing' | 'outdated'): unknown {
 
 describe('the pods of a zone that reports no metrics', () => {
   it('count as idle for scaling up and as busy for scaling down, if the zone does not respond', () => {
-    equal(proposed(150, 'missing'), 4);
-    equal(proposed(300, 'missing'), 6);
-    equal(proposed(10, 'missing'), 3);
-  });
-
-  it('count as being as busy as the others, if the zone runs an earlier release', () => {
-    equal(proposed(150, 'outdated'), 6);
-    equal(proposed(1, 'outdated'), 1);
+    equal(proposed(150), 4);
+    equal(proposed(300), 6);
+    equal(proposed(10), 3);
   });
 });

@@ -139,7 +139,8 @@ describe('a Deployment that zones share', () => {
       cluster.eye().objects.view.get('PodDisruptionBudget', 'default', 'web')?.status;
     await cluster.until('these are too few', () => budget()?.currentHealthy === 4);
     equal(budget()?.disruptionsAllowed, 0);
-    await note(cluster, countsKey('paris', web), told(2));
+    const report = { healthy: 2, pods: 2, scales: {} };
+    await note(cluster, '/skein/zones/counts/paris/default/budgets/web', report);
     await cluster.until('one can go', () => budget()?.disruptionsAllowed === 1);
   });
 

@@ -215,7 +215,13 @@ describe('a Service without a pod here', () => {
 
 describe('a connection from another zone', () => {
   const refused = '\u0000';
-  const passage = { to: 'service', namespace: 'shop', service: 'web', port: 'http' };
+  const passage = {
+    to: 'endpoint',
+    protocol: 'TCP',
+    namespace: 'shop',
+    service: 'web',
+    port: 'http',
+  };
 
   /** What a peer of `from` receives when it sends this request to paris. */
   const received = async (from: string, header: unknown): Promise<string> => {

@@ -107,12 +107,13 @@ describe('network policies across zones', () => {
     assert.notEqual(await ask('front'), 'refused');
   });
 
-  it('ignore what a zone claims about an unshared namespace, and the pod address that 0.2.0 sends', async () => {
+  it('ignore what a zone claims about an unshared namespace, and a pod address without an identity', async () => {
     const from = [namespaces('tools'), block('10.244.0.0/16'), block('203.0.113.0/24')];
     await zones.policy({ policyTypes: ['Ingress'], ingress: [{ from }] });
     const isAccepted = async (more: object): Promise<boolean> => {
       const passage = {
-        to: 'service',
+        to: 'endpoint',
+        protocol: 'TCP',
         namespace: 'shop',
         service: 'db',
         port: 80,

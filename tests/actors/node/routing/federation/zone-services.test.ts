@@ -218,21 +218,6 @@ describe('a Service of a spread namespace', () => {
     await zones.until('the flow ends', () => flow.destroyed, 5_000);
   });
 
-  it('sends only TCP to a zone that has not finished its upgrade, and says so', async () => {
-    const ports = ['TCP', 'UDP'].map((protocol, n) => ({
-      name: n ? 'udp' : 'http',
-      port: 80,
-      protocol,
-    }));
-    await zones.service('dns', { ports });
-    paris.pod('far', {});
-    paris.slice('dns', ['far']);
-    await zones.settle();
-    const answers = await Promise.all(office.routes('dns').map((route) => office.ask(route)));
-    assert.deepEqual(answers, ['far:8080/TCP', 'refused']);
-    assert.match(warnings(office), /RemotePodsLimited .*upgrade zone paris/);
-  });
-
   it('without a selector uses external addresses from every zone, and pod addresses only in their own', async () => {
     await zones.service('db', { selector: {} });
     const answerWith = async (endpoint: object): Promise<string> => {

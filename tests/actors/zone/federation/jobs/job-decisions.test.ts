@@ -182,19 +182,19 @@ describe('jobs: anywhere', () => {
     metadata: { namespace: 'shop' },
     spec: { jobs: 'anywhere' },
   } as Stored<'Placement'>;
-  const upgraded = {
+  const reported = {
     [storeKey({ kind: 'Placement', namespace: 'shop', name: 'placement' })]: placement,
     [kindsReport.key('aws', 'shop')]: [],
     [kindsReport.key('office', 'shop')]: [],
   };
 
   it('is active once all zones have reported', () => {
-    assert.equal(runsJobsAnywhere(recordsWith(upgraded), 'shop'), true);
-    assert.equal(jobsCondition(recordsWith(upgraded), placement), undefined);
+    assert.equal(runsJobsAnywhere(recordsWith(reported), 'shop'), true);
+    assert.equal(jobsCondition(recordsWith(reported), placement), undefined);
   });
 
   it('is inactive, and says so, while a zone has not reported', () => {
-    const records = recordsWith({ ...upgraded, [kindsReport.key('office', 'shop')]: undefined });
+    const records = recordsWith({ ...reported, [kindsReport.key('office', 'shop')]: undefined });
     assert.equal(runsJobsAnywhere(records, 'shop'), false);
     assert.match(jobsCondition(records, placement)!.message, /from office:/);
   });

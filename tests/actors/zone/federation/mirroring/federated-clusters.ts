@@ -12,7 +12,6 @@ import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation
 import type { Charter, SpreadNamespace } from '../../../../../actors/objects/federation/charter.ts';
 import { storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import type { DutyDefinition } from '../../../../../actors/zone/duties/duty.ts';
-import { levelKey, NEWEST_LEVEL } from '../../../../../consensus/index.ts';
 import type { ReplayWrite } from '../../../../../actors/zone/federation/mirroring/write-replay.ts';
 import { createRingLogger, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import { createTiedZones, type TiedZones } from '../../../../mesh/federation/memory-federation.ts';
@@ -31,7 +30,6 @@ export interface TiedCluster {
   readonly remove: (kind: KindName, name: string) => Promise<void>;
   /** Takes the object out of the store, as a fault would: nothing records a deletion. */
   readonly lose: (kind: KindName, name: string) => void;
-  readonly setLevel: (level: number) => void;
 }
 
 export interface TiedClusters {
@@ -87,13 +85,6 @@ export async function createTiedClusters(
   names.forEach((name, index) => {
     const zone = createZone(seed * 10 + index, [`${name}-1`, `${name}-2`]);
     const own = ties.of(name);
-    const setLevel = (level: number): void => {
-      zone.memory.apply({
-        compare: [],
-        success: [{ type: 'put', key: levelKey, value: String(level) }],
-      });
-    };
-    setLevel(NEWEST_LEVEL);
     for (const peer of zone.peers) {
       const { store, objects, simulated } = peer;
       const { clock, random } = simulated;
@@ -150,7 +141,6 @@ export async function createTiedClusters(
         const key = storeKey({ kind, namespace: placeOf(kind), name: one });
         zone.memory.apply({ compare: [], success: [{ type: 'delete', key }] });
       },
-      setLevel,
     });
   });
 

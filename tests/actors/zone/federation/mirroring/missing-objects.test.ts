@@ -39,8 +39,8 @@ const DEPLOYMENT: TestObject = {
 };
 
 interface Situation {
-  /** The uids that the home zone has recorded as deleted; undefined below format level 5. */
-  readonly deleted: readonly string[] | undefined;
+  /** The uids that the home zone has recorded as deleted. */
+  readonly deleted: readonly string[];
   readonly self?: string;
   /** Null once the charter has dropped the claim. */
   readonly primary?: string | null;
@@ -66,7 +66,7 @@ function recordsIn({ self = 'b', primary = 'b', origin = 'a' }: Partial<Situatio
 
 function outcomeOf(situation: Situation): string {
   const { objects = [VOLUME, DEPLOYMENT], deleted: uids } = situation;
-  const deleted = uids && new Map(uids.length === 0 ? [] : [[AT, uids]]);
+  const deleted = new Map<string, readonly string[]>(uids.length === 0 ? [] : [[AT, uids]]);
   const facts = {
     view: viewOf([CLAIM, ...objects]),
     records: recordsIn(situation),
@@ -74,7 +74,7 @@ function outcomeOf(situation: Situation): string {
     deleted,
     hasMissedEnd: situation.hasMissedEnd ?? false,
   };
-  const { removals, restored, held } = planMissing(facts, [AT], false);
+  const { removals, restored, held } = planMissing(facts, [AT]);
   return [
     ...removals.flatMap(({ cause }) => cause ?? []),
     ...restored.map(() => 'restored'),
@@ -99,23 +99,13 @@ describe('a claim that the home zone lacks', () => {
   });
 
   it('is created there again by the primary zone if a workload mounts it, and otherwise kept', () => {
-    for (const deleted of [[], undefined]) {
-      deepEqual(outcomeOf({ deleted }), 'restored');
-      deepEqual(outcomeOf({ deleted, objects: [VOLUME] }), 'held');
-      deepEqual(outcomeOf({ deleted, primary: 'c' }), 'held');
-    }
+    deepEqual(outcomeOf({ deleted: [] }), 'restored');
+    deepEqual(outcomeOf({ deleted: [], objects: [VOLUME] }), 'held');
+    deepEqual(outcomeOf({ deleted: [], primary: 'c' }), 'held');
   });
 
   it('is never created again without its volume', () => {
     deepEqual(outcomeOf({ deleted: [], origin: 'c', primary: null }), 'held');
-    // That primary zone may be deleting the volume.
-    deepEqual(outcomeOf({ deleted: undefined, origin: 'c', primary: 'c' }), 'held');
-  });
-
-  it('is removed on the word of a zone without records only if that cannot be a dropped standby', () => {
-    deepEqual(outcomeOf({ deleted: undefined, objects: [] }), 'unrecorded');
-    deepEqual(outcomeOf({ deleted: undefined, primary: 'a' }), 'unrecorded');
-    deepEqual(outcomeOf({ deleted: undefined, primary: 'a', origin: 'c' }), 'restored');
   });
 });
 

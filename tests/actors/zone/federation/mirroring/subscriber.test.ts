@@ -96,9 +96,8 @@ describe('a spread namespace', () => {
     await zones.until('old is gone', () => names().join() === 'new,settings');
   });
 
-  it('keeps its mirrored objects when a home zone without deletion records lacks most of them, until a user accepts that', async () => {
+  it('keeps its mirrored objects when the home zone lacks most of them without a record, until a user accepts that', async () => {
     const paris = zones.at('paris');
-    paris.setLevel(4);
     const office = zones.at('office');
     const many = Array.from({ length: 15 }, (_, index) => `map-${index}`);
     for (const name of many) await paris.create('ConfigMap', name);
@@ -106,7 +105,7 @@ describe('a spread namespace', () => {
     const left = () => office.objects.view.list('ConfigMap', SHOP).length;
     await zones.until('all is there', () => left() === 16);
     zones.ties.cut('paris', 'office');
-    for (const name of many) await paris.remove('ConfigMap', name);
+    for (const name of many) paris.lose('ConfigMap', name);
     paris.zone.memory.compact(revision('paris'));
     zones.ties.heal('paris', 'office');
     await zones.until('the home is told', () => finding('office')?.lacking?.count === 15);
