@@ -62,7 +62,7 @@ function createLoopback(): { readonly mesh: Mesh; readonly links: FederationLink
 type Transfer = (flood: Flood) => Promise<AsyncIterable<Uint8Array>>;
 
 const socketOf = (readable: Readable, writable = new PassThrough()): Duplex =>
-  Duplex.from({ readable, writable }).on('error', () => undefined);
+  Duplex.from(partial({ readable, writable })).on('error', () => undefined);
 
 const remotePod = (local: Partial<PodStreams>): PodStreams =>
   createPodStreams({ node: 'here', local: partial(local), mesh: createLoopback().mesh });

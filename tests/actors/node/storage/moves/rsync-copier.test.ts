@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { Duplex, duplexPair, PassThrough, Transform } from 'node:stream';
+import { duplexPair, Transform, type Duplex } from 'node:stream';
 import type {
   CopyPass,
   CopyRequest,
@@ -122,14 +122,13 @@ describe('the rsync copier', function () {
 
   it('reads the list of changed files as rsync takes it, and fails if its end is missing', async () => {
     unwrap(await pull({ type: 'copy' }));
-    const list = new PassThrough();
+    const [list, finder] = duplexPair();
     const cut = (request: CopyRequest): Promise<Duplex> => {
-      if (request.changedWithinMs !== undefined)
-        return Promise.resolve(Duplex.from({ readable: list, writable: new PassThrough() }));
-      list.end('ge\0');
+      if (request.changedWithinMs !== undefined) return Promise.resolve(list);
+      finder.end('ge\0');
       return connect(request);
     };
-    list.write('./large\0./lar');
+    finder.resume().write('./large\0./lar');
     assert.equal((await pull({ type: 'verify', changedWithinMs: 1, connect: cut })).ok, false);
   });
 
