@@ -67,6 +67,8 @@ export interface ApiServerOptions {
    * The memory of this process, of which a part may hold unsent data for slow clients. Default: all that is available.
    */
   readonly memoryBytes?: number;
+  /** Default: 10 s. */
+  readonly handshakeTimeoutMs?: number;
 }
 
 export interface ApiServer {
@@ -138,6 +140,9 @@ function limit(server: BothServer, clock: Clock): void {
     // Node calls this after the response to a request with `Connection: close`, whose body may not have been read.
     socket.destroySoon = () => void socket.end(() => linger(socket, clock));
   });
+  // Node also reports a TLS handshake that times out as a `clientError`, and lets it continue. If it then completed for
+  // HTTP/2 while the response below was queued, Node would abort the process.
+  server.prependListener('tlsClientError', (_error, socket) => socket.destroy());
   const refused = new WeakSet<Duplex>();
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Duplex) => {
     // The rest of a refused request causes further errors. Closing the socket meanwhile would discard the response.
@@ -193,7 +198,7 @@ const markingKubelet =
 
 /** Opens the socket. Throws `unavailable` when the address cannot be used, and `invalid` for bad certificates. */
 export async function startHttpsServer(options: ApiServerOptions): Promise<ApiServer> {
-  const { log, clock } = options;
+  const { log, clock, handshakeTimeoutMs = HANDSHAKE_TIMEOUT_MS } = options;
   let { tls } = options;
   const certificates = createCertificateReader(() => tls);
   const readRequest = markingKubelet(createRequestReader(clock, certificates.user), options);
@@ -208,7 +213,7 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
       allowHTTP1: true,
       requestCert: true,
       rejectUnauthorized: false,
-      handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
+      handshakeTimeout: handshakeTimeoutMs,
     } as SecureServerOptions) as BothServer;
   } catch (error) {
     throw new SkeinError('invalid', 'the serving key or certificate cannot be read', {}, error);
@@ -217,7 +222,7 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
   const connections = trackSessions(server);
   const { zones } = options;
   const endProxied =
-    zones && proxyToZones(server, { zones, clock, log, helloMs: HANDSHAKE_TIMEOUT_MS });
+    zones && proxyToZones(server, { zones, clock, log, helloMs: handshakeTimeoutMs });
   server.on('request', (request, response) => {
     const message = serverMessage(request, response);
     if (isHttp2(message)) limitStream(message.response, STALL_TIMEOUT_MS);

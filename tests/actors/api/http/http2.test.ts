@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, constants } from 'node:http2';
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
+import { createConnection } from 'node:net';
 import { gunzipSync } from 'node:zlib';
 import { pod, settle } from '../api-fixture.ts';
 import { createHttpsFixture, realClock, type HttpsFixture } from './https-fixture.ts';
@@ -53,6 +54,19 @@ describe('the API over HTTP/2', () => {
     for await (const chunk of stream) body += String(chunk);
     return { headers, body };
   }
+
+  it('closes a connection as soon as its handshake times out, since a late handshake would abort Node', async () => {
+    // No timer of this clock fires, so the connection cannot end by lingering.
+    const stoppedClock = { ...realClock, setTimer: () => ({ cancel: () => undefined }) };
+    const { server } = await createHttpsFixture(stoppedClock, { handshakeTimeoutMs: 20 });
+    const socket = createConnection(server.port, '127.0.0.1');
+    try {
+      assert.deepEqual(await socket.toArray({ signal: AbortSignal.timeout(10_000) }), []);
+    } finally {
+      socket.destroy();
+      await server.close(0);
+    }
+  });
 
   it('creates, reads, and knows its user by certificate', async () => {
     const session = open();

@@ -5,7 +5,11 @@ import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { WebSocket } from 'ws';
 import { overBinaryMessages } from './binary-messages.ts';
-import { startHttpsServer, type ApiServer } from '../../../../actors/api/http/https-server.ts';
+import {
+  startHttpsServer,
+  type ApiServer,
+  type ApiServerOptions,
+} from '../../../../actors/api/http/https-server.ts';
 import type { Clock } from '../../../../runtime/index.ts';
 import { createAuthority, type Issued, type TestAuthority } from '../certificates.ts';
 import { createFakeStreams, type FakeStreams } from '../fake-streams.ts';
@@ -52,7 +56,7 @@ export interface HttpsFixture {
 
 export async function createHttpsFixture(
   clock: Clock = realClock,
-  memoryBytes?: number,
+  limits: Pick<ApiServerOptions, 'memoryBytes' | 'handshakeTimeoutMs'> = {},
 ): Promise<HttpsFixture> {
   const streams = createFakeStreams();
   const fixture = await createFixture({ streams });
@@ -66,7 +70,7 @@ export async function createHttpsFixture(
     gateway: fixture.gateway,
     clock,
     log: fixture.log,
-    ...(memoryBytes === undefined ? {} : { memoryBytes }),
+    ...limits,
   });
   const ca = authority.certificate;
   const open: HttpsFixture['open'] = ({ method = 'GET', path, body, headers, identity }) =>

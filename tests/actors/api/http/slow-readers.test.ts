@@ -19,7 +19,7 @@ describe('slow readers of a long list', () => {
   const slow: IncomingMessage[] = [];
 
   beforeEach(async () => {
-    https = await createHttpsFixture(realClock, MEMORY_BYTES);
+    https = await createHttpsFixture(realClock, { memoryBytes: MEMORY_BYTES });
     const data = { text: '🪿'.repeat(LARGE.length / 4) };
     for (let i = 0; i < LARGE.count; i++) {
       await https.fixture.json('POST', MAPS, { metadata: { name: `large-${i}` }, data });
