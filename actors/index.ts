@@ -113,7 +113,7 @@ export { isGeoVolume } from './objects/storage/geo-volumes.ts';
 export { BUILT_IN_TAR_IMAGE } from './objects/images/built-in-image.ts';
 export { holderPod } from './objects/storage/holder-pod.ts';
 export type { KindName, ObjectTypes, Stored } from './kinds/kinds.ts';
-export { localClaims, lostClaimRemedy } from './objects/storage/lost-claims.ts';
+export { lostClaimRemedy } from './objects/storage/lost-claims.ts';
 export { startWatchdog } from './peer/host/watchdog/watchdog.ts';
 export { imagePrefixOf, namespaceOfImage } from './kinds/values/namespace-image.ts';
 export { PLACEMENT_FIELDS, type PlacementSpec } from './kinds/skein/placement-fields.ts';
@@ -146,13 +146,12 @@ export { GOAL_CLASSES, GOALS, SURVIVE } from './objects/storage/survival-goal.ts
 export type { SurvivalGoal } from './objects/storage/survival-goal.ts';
 export { BACKED_UP_AT } from './objects/storage/volume-claims.ts';
 export { OLD_VOLUME_OF } from './objects/storage/volume-moves.ts';
-export { isAuxiliaryClaim } from './objects/storage/volume-moves.ts';
 export { CLAIM_ZONES } from './objects/federation/claim-zones.ts';
 export { UNDELETED_CLAIM, undeletedVolumeName } from './objects/storage/volume-trash.ts';
 export { USEFUL_LIMIT_MS } from './objects/federation/writer-status.ts';
 export { isPrivate } from './objects/routing/machine-ports.ts';
 export { moduleRemedyHere } from './node/storage/kernel-modules.ts';
-export type { ClaimForecast, Forecast, WorkloadForecast } from './resources/protection/forecast.ts';
+export type { Forecast } from './resources/protection/forecast.ts';
 export type { MoveSpec } from './resources/protection/move-request.ts';
 export type { VolumeMoveObject } from './resources/protection/move-resource.ts';
 export type { SurvivalReport } from './resources/protection/survival-reports.ts';
@@ -228,18 +227,6 @@ export type { AuthenticationSettings } from './peer/users/feature.ts';
 export type { ReplicaStatus } from './node/images/image-replicas.ts';
 export type { MaintenanceObject } from './resources/maintenance/maintenance-resource.ts';
 export type { OperationObject } from './resources/maintenance/operations-resource.ts';
-export {
-  onlyNodeOf,
-  performThroughApi,
-  readThroughApi,
-  resultOfStatus,
-  type CallApi,
-} from './objects/maintenance/maintenance-api.ts';
-export type {
-  ActionResult,
-  ClusterFacts,
-  MaintenanceAction,
-} from './objects/maintenance/maintenance-facts.ts';
 export { CORDON_OWNER } from './objects/maintenance/node-marks.ts';
 export { strandedText } from './objects/maintenance/refusals.ts';
 export {
@@ -247,12 +234,9 @@ export {
   maintenanceStatus,
   maintenanceTitle,
   newMaintenance,
-  type Maintenance,
   type MaintenanceSpec,
   type MaintenanceStatus,
 } from './objects/maintenance/maintenance-record.ts';
-export { stepMaintenance, type MaintenanceHost } from './objects/maintenance/maintenance-step.ts';
-export { belongsTo } from './objects/maintenance/workloads.ts';
 export {
   isTemporary,
   LIFETIME_ANNOTATION,

@@ -45,14 +45,13 @@ export {
   FIRST_LEVEL,
   levelKey,
   levelOf,
-  LEVELS,
   NEWEST_LEVEL,
   OLDEST_LEVEL,
   oldLevelError,
   raiseLevel,
+  featuresAbove,
   hasLevelFeature,
 } from './store/format-levels.ts';
-export type { LevelFeature } from './store/format-levels.ts';
 export { absentKey, atRevision, noWritesAfter, unchangedKey } from './store/compares.ts';
 export { watchAlways, watchKey, watchPrefix } from './store/resumable-watch.ts';
 export { defineRecord, defineRecords } from './store/typed-record.ts';

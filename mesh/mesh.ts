@@ -56,7 +56,7 @@ export interface NodeFacts {
   readonly podNetwork?: {
     /** The peer's WireGuard public key, in base64; absent if its machine has none. */
     readonly key?: string | undefined;
-    /** Whether the machine accepts DRBD's packets through WireGuard. Absent for peers of 0.3.0. */
+    /** Whether the machine accepts DRBD's packets through WireGuard. */
     readonly tunnelsReplicas?: boolean | undefined;
   };
   /** The networks of the peer's machine that a new pod range must avoid, rounded up to /16. */

@@ -7,7 +7,6 @@ import type { FlagDefinitions } from '../shell/flags.ts';
 import type { Invocation } from '../shell/command.ts';
 import { cellText, formatTable } from '../output/table.ts';
 import { documentOf, formatValue, outputFormat } from '../output/object-output.ts';
-import { requireAccessApi } from './revocation.ts';
 import { expectNoArguments } from '../shell/argument-checks.ts';
 
 export const listFlags: FlagDefinitions = {
@@ -30,7 +29,7 @@ export async function printList<T extends ApiObject>(
   expectNoArguments(args, `\`skein ${name}\` takes no arguments.`);
   const format = outputFormat(args.text('output'));
   const { client } = await session();
-  const items = await requireAccessApi(client, listing.list(client.api));
+  const items = await listing.list(client.api);
   if (format === 'json' || format === 'yaml') {
     const objects = items.map((object) => ({ object }));
     terminal.out(formatValue(documentOf(objects, false), format));

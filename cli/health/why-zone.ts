@@ -7,7 +7,7 @@ import { priceText, replicasText } from '../zones/evacuation-text.ts';
 
 type Status = Evacuation['status'];
 
-function stopRows({ stops = [], stays = [], staying = 0 }: Status): readonly (readonly string[])[] {
+function stopRows({ stops, stays = [], staying = 0 }: Status): readonly (readonly string[])[] {
   const others = stays.filter(({ isNamed }) => isNamed !== true);
   return [
     ...stops.map(({ kind, namespace, name, why = '', remedy = '' }) => [
@@ -30,10 +30,7 @@ const moveRows = ({ moves }: Status): readonly (readonly string[])[] =>
       : 'served by other zones',
   ]);
 
-function notes(
-  zone: string,
-  { missingMillis, writes, keepsMajority, stays, volumes = [] }: Status,
-) {
+function notes(zone: string, { missingMillis, writes, keepsMajority, stays, volumes }: Status) {
   const lines = Object.entries(missingMillis).map(
     ([other, millis]) =>
       `${other} lacks ${priceText(millis / 1_000)} CPUs for these replicas: add machines there, or run fewer replicas.`,
@@ -44,7 +41,7 @@ function notes(
     );
   if (writes.length > 0) {
     lines.push(
-      keepsMajority === false
+      !keepsMajority
         ? `Writes to ${writes.join(', ')} stop until ${zone} returns, because the other zones have no majority of the votes. Add a witness: skein token create --new-zone NAME --witness`
         : `Writes to ${writes.join(', ')} pause for about 35 s, until another zone is their home zone.`,
     );

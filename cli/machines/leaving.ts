@@ -41,7 +41,7 @@ export async function leaveCluster(
     note: client.note,
     ports: terminal.ports,
   });
-  const first = witnesses?.includes(name) === true ? 'it gives up its vote' : 'its pods are moved';
+  const first = witnesses.includes(name) ? 'it gives up its vote' : 'its pods are moved';
   await runMaintenance(context, {
     spec: {
       type: 'leave',

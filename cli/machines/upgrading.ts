@@ -13,7 +13,12 @@ import type { Terminal } from '../shell/terminal.ts';
 import { upgradeOverSsh } from './upgrading-over-ssh.ts';
 import { digestOf, releaseFinder, type Release } from './releases.ts';
 import { apiSponsor } from './sponsor.ts';
-import { checkFormatLevel, checkNoDowngrade, neededArchitectures } from './upgrade-needs.ts';
+import {
+  checkFormatLevel,
+  checkNoDowngrade,
+  checkOtherZones,
+  neededArchitectures,
+} from './upgrade-needs.ts';
 import { VERSION } from '../version.ts';
 import { CURRENT_ROLLOUT } from '../client/api/machine-resources.ts';
 import type { OperationContext, Session } from '../client/session.ts';
@@ -201,6 +206,7 @@ export async function applyUpgrade(
     });
     await warnOfTunnels(client, terminal);
   }
+  if (session.parts === undefined) await checkOtherZones(session, terminal);
   const releases =
     options.releases.length > 0 ? options.releases : await ownReleases(zones, terminal);
   if (sshPattern === undefined) return upgradeByRollouts(zones, terminal, { ...options, releases });

@@ -11,7 +11,7 @@ export const replicasText = (replicas: Readonly<Record<string, number>>, sign = 
 
 export const priceText = (price: number): string => String(Number(price.toPrecision(2)));
 
-function movesText({ moves, pinned = [] }: Evacuation['status']): string {
+function movesText({ moves, pinned }: Evacuation['status']): string {
   if (moves.length === 0)
     return pinned.length > 0 ? '' : 'No replicas of spread Deployments run in this zone.\n';
   const rows = moves.map(({ namespace, name, copies, to, addedPrice = 0 }) => [
@@ -24,7 +24,7 @@ function movesText({ moves, pinned = [] }: Evacuation['status']): string {
 }
 
 /** The workloads that do not move. */
-export const pinnedText = ({ metadata, status: { pinned = [], stops = [] } }: Evacuation): string =>
+export const pinnedText = ({ metadata, status: { pinned, stops } }: Evacuation): string =>
   [
     ...pinned.map(
       ({ namespace, name, claims }) =>
@@ -37,7 +37,7 @@ export const pinnedText = ({ metadata, status: { pinned = [], stops = [] } }: Ev
     .map((stays) => `${stays}, and is down while that zone is.\n`)
     .join('');
 
-export const volumesText = ({ status: { volumes = [] } }: Evacuation): string =>
+export const volumesText = ({ status: { volumes } }: Evacuation): string =>
   volumes
     .map(
       ({ kind, namespace, name, to }) =>

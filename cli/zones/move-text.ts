@@ -40,7 +40,7 @@ export function moveText(move: Move): string {
   return lines.flatMap((line) => (line === undefined ? [] : `${line}\n`)).join('');
 }
 
-export const acceptEmptyText = ({ metadata, status: { withoutData = [] } }: Move): string =>
+export const acceptEmptyText = ({ metadata, status: { withoutData } }: Move): string =>
   withoutData
     .map(
       (claim) =>

@@ -67,7 +67,7 @@ export function considerRoles(replica: Replica, nowMs: number): void {
   for (const [peer, sinceMs] of roleWatch.expected) {
     if (nowMs - sinceMs > EXPECTED_TIMEOUT_MS) roleWatch.expected.delete(peer);
   }
-  const peers = replica.roles!.peers();
+  const peers = replica.roles.peers();
   forgetOrphans(replica, peers, nowMs);
   const zone = zoneRoles(replica, peers);
   for (const peer of peersToPromote(zone)) roleWatch.expected.set(peer, nowMs);
@@ -103,7 +103,7 @@ export function admitReplica(
   }
   if (isWitness === true || replica.roles === undefined) return true;
   const { expected } = replica.roleWatch;
-  if (admitsReplica(zoneRoles(replica, replica.roles!.peers()), from.peer, maxStateBytes)) {
+  if (admitsReplica(zoneRoles(replica, replica.roles.peers()), from.peer, maxStateBytes)) {
     expected.set(from.peer, nowMs);
     return true;
   }

@@ -52,7 +52,7 @@ export async function startApiserver(
     return join(directory, name);
   };
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  const key = file('accounts.pem', String(privateKey.export({ type: 'pkcs1', format: 'pem' })));
+  const key = file('accounts.pem', privateKey.export({ type: 'pkcs1', format: 'pem' }));
   const settings = {
     'etcd-servers': url(clientPort),
     'secure-port': port,

@@ -1,6 +1,6 @@
 // The condition in which a pod's machine records the ports that the pod listens on, such as `5432/TCP,53/UDP`. Pure.
 //
-// Other zones can connect only to known ports, and a virtual IP promises all of them. Peers of 0.4.0 ignore it.
+// Other zones can connect only to known ports, and a virtual IP promises all of them.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 

@@ -9,7 +9,7 @@ export const MAY_COMPLETE = 'skein.dev/may-complete';
 /** The condition that the pod's node sets, and that nothing removes. */
 export const COMPLETED = 'skein.dev/Completed';
 
-/** The value for a pod that is probably a server, unless it ends within a minute. Peers of 0.4.0 restart it. */
+/** The value for a pod that is probably a server, unless it ends within a minute. */
 export const AT_START = 'at-start';
 const START_MS = 60_000;
 

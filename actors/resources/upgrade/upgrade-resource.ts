@@ -3,8 +3,8 @@
 
 import { failed, SkeinError, type Result } from '../../../runtime/index.ts';
 import {
+  featuresAbove,
   levelOf,
-  LEVELS,
   NEWEST_LEVEL,
   type Store,
   type StoreView,
@@ -42,7 +42,7 @@ function upgradeObject(view: StoreView, peers: readonly UpgradingPeer[]) {
       newest: NEWEST_LEVEL,
       peers,
       /** The features that finishing the upgrade enables. */
-      brings: LEVELS.slice(level).flatMap<string>(({ brings }) => Object.values(brings)),
+      brings: featuresAbove(level),
       /** The conversions of stored data that have not completed. They run once the level is raised. */
       migrations: pendingMigrations(view, MIGRATIONS).map(({ description }) => description),
       /** The steps that are still required before the upgrade can be finished. */

@@ -7,7 +7,6 @@ import type { Command } from '../../shell/command.ts';
 import { refused, wrongUsage } from '../../shell/failure.ts';
 import { readInputBytes, type Terminal } from '../../shell/terminal.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
-import { requireAccessApi } from '../revocation.ts';
 
 const KIND = 'AuthenticationConfiguration';
 const VERSION = 'apiserver.config.k8s.io/v1';
@@ -45,10 +44,9 @@ export const userOidcCommand: Command = {
     const next = isRemoval ? { jwt: [] } : file && (await readSpec(file, terminal));
     const { client } = await session();
     const settings = client.api.authenticationConfigurations;
-    const { spec, status } = await requireAccessApi(
-      client,
-      next ? settings.create({ spec: next }) : settings.get(ZONE_SETTINGS),
-    );
+    const { spec, status } = await (next
+      ? settings.create({ spec: next })
+      : settings.get(ZONE_SETTINGS));
     if (spec.jwt.length === 0) return terminal.out('No OIDC provider is configured.\n');
     if (!next) terminal.out(writeYaml({ apiVersion: VERSION, kind: KIND, ...spec }));
     (next ? terminal.out : terminal.err)(

@@ -8,7 +8,7 @@ import type { Terminal } from '../../shell/terminal.ts';
 import { rolesText } from '../invited-login.ts';
 import { pinsIn } from '../sign-in-link.ts';
 import { listFlags, printList } from '../list-flags.ts';
-import { warnOfPendingZones, requireAccessApi, revoke } from '../revocation.ts';
+import { warnOfPendingZones, revoke } from '../revocation.ts';
 import type { Invitation, UserObject } from '../../../actors/index.ts';
 import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
 
@@ -125,7 +125,7 @@ export const userInviteCommand: Command = {
   run: async ({ args, terminal, session }) => {
     const spec = invitationSpec(args);
     const { client } = await session();
-    const invitation = await requireAccessApi(client, client.api.invitations.create({ spec }));
+    const invitation = await client.api.invitations.create({ spec });
     const { status } = invitation;
     if (status.link !== undefined) await printLink(terminal, invitation, status.link);
     for (const note of consequencesOf(invitation)) terminal.err(`${note}\n`);

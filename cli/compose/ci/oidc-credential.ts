@@ -9,7 +9,6 @@ import { refused } from '../../shell/failure.ts';
 
 import { entryForJobs, type CiCredential, type CredentialId } from './ci-credential.ts';
 import { idTokenProgram } from './id-token.ts';
-import { requireAccessApi } from '../../access/revocation.ts';
 import { ZONE_SETTINGS } from '../../client/api/collection.ts';
 
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
@@ -48,10 +47,7 @@ export async function findOidcIdentity(
   issuer: string,
   subject: string,
 ): Promise<OidcIdentity> {
-  const { spec, status } = await requireAccessApi(
-    client,
-    client.api.authenticationConfigurations.get(ZONE_SETTINGS),
-  );
+  const { spec, status } = await client.api.authenticationConfigurations.get(ZONE_SETTINGS);
   const provider = spec.jwt.find((one) => one.issuer.url === issuer);
   if (provider === undefined) {
     const known = spec.jwt.map((one) => one.issuer.url).join(', ') || 'none';

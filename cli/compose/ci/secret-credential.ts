@@ -5,7 +5,6 @@
 
 import type { Client } from '../../client/client.ts';
 import type { FederationContexts } from '../../client/zones/zone-contexts.ts';
-import { requireAccessApi } from '../../access/revocation.ts';
 import { redeemForToken, redeemInvitation } from '../../access/invited-login.ts';
 import { invitationIn } from '../../access/sign-in-link.ts';
 import {
@@ -20,7 +19,7 @@ const INVITATION_TTL_SECONDS = 300;
 export const userNameOf = ({ namespace, name }: CredentialId): string => `ci.${name}@${namespace}`;
 
 export async function listSecretCredentials(client: Client): Promise<readonly CiCredential[]> {
-  const users = await requireAccessApi(client, client.api.users.list());
+  const users = await client.api.users.list();
   return users.flatMap(({ metadata, spec }) => {
     const [user, name = '', namespace] = /^ci\.(.+)@(.+)$/.exec(metadata.name) ?? [];
     if (namespace === undefined || namespace !== spec.namespace) return [];
@@ -50,7 +49,7 @@ export async function createSecretCredential(
   const { namespace } = id;
   const user = userNameOf(id);
   const spec = { user, role: 'edit', namespace, ttlSeconds: INVITATION_TTL_SECONDS };
-  const { status } = await requireAccessApi(client, client.api.invitations.create({ spec }));
+  const { status } = await client.api.invitations.create({ spec });
   try {
     return await signIn(client, status.link ?? '', namespace);
   } catch (error) {

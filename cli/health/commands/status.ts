@@ -24,7 +24,7 @@ const fullDisksLine = (names: readonly string[]): readonly (readonly [string, st
 
 /** Formats the status for people. */
 export function statusText({ status }: Pick<PeerStatus, 'status'>): string {
-  const { witnesses = [] } = status;
+  const { witnesses } = status;
   const isWitness = witnesses.includes(status.name);
   const names = (peers: readonly string[]): string =>
     [...peers]

@@ -65,7 +65,8 @@ export const neededLibraries = (elf: Buffer): readonly string[] =>
 
 /** Changes `elf` so that the calls of an imported function go to `address` in the executable itself. */
 export function defineImport(elf: Buffer, name: string, address: number): void {
-  const [relocations, symbols] = [tableOf(elf, DT_JMPREL), tableOf(elf, DT_SYMTAB)];
+  const relocations = tableOf(elf, DT_JMPREL);
+  const symbols = tableOf(elf, DT_SYMTAB);
   const length = entryOf(elf, DT_PLTRELSZ).value / RELOCATION_BYTES;
   const index = Array.from({ length }, (_, at) =>
     elf.readUInt32LE(relocations + at * RELOCATION_BYTES + R_SYMBOL),
@@ -81,13 +82,15 @@ export function defineImport(elf: Buffer, name: string, address: number): void {
 
 /** The needed versions are a linked list, with an entry for each library. */
 function removeNeededVersions(elf: Buffer, library: string): void {
-  const [first, count] = [entryOf(elf, DT_VERNEED), entryOf(elf, DT_VERNEEDNUM)];
+  const first = entryOf(elf, DT_VERNEED);
+  const count = entryOf(elf, DT_VERNEEDNUM);
   const nextOf = (at: number): number => elf.readUInt32LE(at + VN_NEXT);
   let previous: number | undefined;
   let at = offsetOf(elf, first.value);
   while (stringAt(elf, elf.readUInt32LE(at + VN_FILE)) !== library) {
     if (nextOf(at) === 0) return;
-    [previous, at] = [at, at + nextOf(at)];
+    previous = at;
+    at += nextOf(at);
   }
   if (previous === undefined) setValue(elf, first, first.value + nextOf(at));
   else elf.writeUInt32LE(nextOf(at) === 0 ? 0 : at + nextOf(at) - previous, previous + VN_NEXT);

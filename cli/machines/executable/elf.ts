@@ -83,7 +83,8 @@ const roundUp = (bytes: number, unit: number): number => Math.ceil(bytes / unit)
 export function appendCode(elf: Buffer, code: Buffer): number {
   const segments = segmentsOf(elf);
   const index = segments.findIndex(({ type, flags }) => type === PT_LOAD && (flags & PF_X) !== 0);
-  const [text, next] = [segments[index]!, segments[index + 1]!];
+  const text = segments[index]!;
+  const next = segments[index + 1]!;
   const start = roundUp(text.fileBytes, CODE_ALIGNMENT);
   const bytes = start + code.length;
   if (text.offset + bytes > next.offset) throw new Error('the executable has no padding for code');

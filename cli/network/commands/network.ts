@@ -13,7 +13,7 @@ type Network = Awaited<ReturnType<Api['networks']['get']>>;
 function balancersText({ spec: { loadBalancers, pool }, status }: Network): string {
   if (loadBalancers === 'others') return 'left to an external controller';
   if (pool.length === 0) return 'addresses of the machines';
-  const { notGiven = [] } = status;
+  const { notGiven } = status;
   const without = notGiven.length === 0 ? '' : `; except ${notGiven.join(', ')}, which are in use`;
   return `${pool.join(', ')}${without}`;
 }
@@ -25,7 +25,7 @@ function networkText(network: Network): string {
     ['API, DNS', `${status.api}, ${status.dns}`],
     [
       'Pods',
-      `${spec.pods.join(', ')}; ranges left for ${status.freeNodeRanges} more machines${status.willGrow === true ? ', then another is added' : ''}`,
+      `${spec.pods.join(', ')}; ranges left for ${status.freeNodeRanges} more machines${status.willGrow ? ', then another is added' : ''}`,
     ],
     [
       'Between machines',

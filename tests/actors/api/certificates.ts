@@ -70,7 +70,7 @@ export async function createAuthority(
         ...validity(),
         notAfter,
         publicKey: own.publicKey as never,
-        signingKey: keys.privateKey as never,
+        signingKey: keys.privateKey,
         signingAlgorithm: ALGORITHM,
         extensions: [
           ...(hasKeyIds ? [await x509.AuthorityKeyIdentifierExtension.create(root)] : []),
@@ -92,7 +92,7 @@ export async function createAuthority(
         ...validity(),
         notAfter,
         publicKey,
-        signingKey: keys.privateKey as never,
+        signingKey: keys.privateKey,
         signingAlgorithm: ALGORITHM,
         extensions: [
           new x509.SubjectAlternativeNameExtension(

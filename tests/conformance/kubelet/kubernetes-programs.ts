@@ -51,7 +51,7 @@ export const kubeconfigOf = (server: string): object => ({
 /** Writes the key that signs the tokens of ServiceAccounts, and returns its path. */
 export function writeSigningKey(machine: Machine): string {
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  return write(machine, 'key', String(privateKey.export({ type: 'pkcs1', format: 'pem' })));
+  return write(machine, 'key', privateKey.export({ type: 'pkcs1', format: 'pem' }));
 }
 
 export function launchApiServer(

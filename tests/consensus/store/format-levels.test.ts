@@ -6,7 +6,6 @@ import { encodeCommand } from '../../../consensus/store/command.ts';
 import {
   FIRST_LEVEL,
   levelOf,
-  LEVELS,
   NEWEST_LEVEL,
   raiseLevel,
   hasLevelFeature,
@@ -20,10 +19,10 @@ describe('the format level of a zone', () => {
   it('is 1 until it is raised, which enables new formats', () => {
     const { machine, answer } = createDriver();
     assert.equal(levelOf(machine.view), FIRST_LEVEL);
-    assert.equal(hasLevelFeature(machine.view, 'es256-tokens'), false);
+    assert.equal(hasLevelFeature(machine.view, 'wide-restores'), false);
     answer({ type: 'transaction', transaction: raiseLevel(machine.view, NEWEST_LEVEL) });
     assert.equal(levelOf(machine.view), NEWEST_LEVEL);
-    assert.equal(hasLevelFeature(machine.view, 'es256-tokens'), true);
+    assert.equal(hasLevelFeature(machine.view, 'wide-restores'), true);
     assert.equal(levelOf(copyOf(machine).view), NEWEST_LEVEL);
   });
 
@@ -48,14 +47,5 @@ describe('the format level of a zone', () => {
     assert.equal(versionIn(), FIRST_RELEASE.snapshot);
     answer({ type: 'transaction', transaction: raiseLevel(machine.view, 2) });
     assert.ok(versionIn() > FIRST_RELEASE.snapshot);
-  });
-
-  it('has a row for each number, with the commit that wrote it first', () => {
-    assert.deepEqual(
-      LEVELS.map(({ level }) => level),
-      LEVELS.map((_, index) => index + 1),
-    );
-    for (const { level, commit } of LEVELS)
-      assert.match(commit, /^[0-9a-f]{7,40}$/, `level ${level}`);
   });
 });

@@ -33,7 +33,7 @@ export async function createPodKey(type: KeyType): Promise<PodKey> {
   const { Pkcs10CertificateRequestGenerator } = await x509Library();
   const request = await Pkcs10CertificateRequestGenerator.create({ keys, signingAlgorithm });
   return {
-    key: KeyObject.from(keys.privateKey).export({ format: 'pem', type: 'pkcs8' }).toString(),
+    key: KeyObject.from(keys.privateKey).export({ format: 'pem', type: 'pkcs8' }),
     request: request.toString('base64'),
   };
 }

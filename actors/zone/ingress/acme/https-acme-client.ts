@@ -49,9 +49,10 @@ interface Authorization {
 export function createHttpsAcmeClient(clock: Clock): AcmeClient {
   return {
     createKey: () =>
-      generateKeyPairSync('ec', { namedCurve: 'P-256' })
-        .privateKey.export({ type: 'pkcs8', format: 'pem' })
-        .toString(),
+      generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export({
+        type: 'pkcs8',
+        format: 'pem',
+      }),
     renewalWindow: (access, certificate, signal) =>
       readRenewalWindow(
         { access, clock, signal: abortWithin(signal, RENEWAL_INFO_TIMEOUT_MS) },
@@ -193,6 +194,6 @@ async function requestFor(
   const key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
   return {
     request: new Uint8Array(request.rawData),
-    key: key.export({ type: 'pkcs8', format: 'pem' }).toString(),
+    key: key.export({ type: 'pkcs8', format: 'pem' }),
   };
 }

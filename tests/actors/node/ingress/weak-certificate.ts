@@ -22,5 +22,5 @@ export async function weakCertificate(authority: TestAuthority): Promise<Issued>
   const certificate = await authority.sign(request, ['w.org'], new Date(Date.now() + 3_600_000));
   const der = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', keys.privateKey));
   const key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
-  return { certificate, key: key.export({ type: 'pkcs8', format: 'pem' }).toString() };
+  return { certificate, key: key.export({ type: 'pkcs8', format: 'pem' }) };
 }

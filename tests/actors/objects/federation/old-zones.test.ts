@@ -1,8 +1,7 @@
-// Zones below the oldest format level are named before an upgrade, and by the doctor.
+// Zones below the oldest format level are named by the doctor.
 
 import { deepEqual, match } from 'node:assert/strict';
 import { charterKey, ownZoneKey } from '../../../../actors/objects/federation/charter.ts';
-import { zonesBelowOldestLevel } from '../../../../actors/objects/federation/old-zones.ts';
 import { federationFindings } from '../../../../actors/resources/federation/federation-findings.ts';
 import type { ZoneObservation } from '../../../../mesh/index.ts';
 import { testCharter } from '../stored-values.ts';
@@ -11,24 +10,13 @@ import { recordsOf, viewOf } from '../view-of.ts';
 const records = recordsOf({
   [ownZoneKey]: 'here',
   [charterKey]: testCharter({
-    zones: { here: {}, five: {}, six: {}, four: {}, silent: {}, unseen: {} },
+    zones: { here: {}, four: {} },
   }),
 });
 const observed = (name: string, level?: number): ZoneObservation =>
   ({ name, isReachable: false, sinceMs: 0, report: level && { level } }) as ZoneObservation;
 
 describe('zones below format level 5', () => {
-  it('include those whose level is unknown', () => {
-    const zones = [
-      observed('five', 5),
-      observed('six', 6),
-      observed('four', 4),
-      observed('silent'),
-    ];
-    deepEqual(zonesBelowOldestLevel(records, zones), ['four', 'silent', 'unseen']);
-    deepEqual(zonesBelowOldestLevel(recordsOf({}), []), []);
-  });
-
   it('are a fault at once, with the steps of the upgrade as the remedy', () => {
     const zones = [{ ...observed('four', 4), isTooOld: true as const }];
     const findings = federationFindings(viewOf([]), records, zones, 0, 0);

@@ -23,4 +23,12 @@ describe('an upgrade', () => {
       assert.match(await skein('upgrade finish'), /at format level 6/);
       await database.expectWriting();
     }));
+
+  it('is refused while another zone is below level 5', () =>
+    runOnSite({ aws: 1, home: 1 }, async (site) => {
+      await lowerLevel(site, 4, 'home');
+      const refusal = await site.skeinFails('upgrade apply');
+      assert.match(refusal, /Zone home is at format level 4[^]*Nothing was changed/);
+      assert.doesNotMatch(refusal, /Uploading/);
+    }));
 });

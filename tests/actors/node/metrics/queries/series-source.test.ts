@@ -1,7 +1,8 @@
 // A query reaches all peers that store series, and names those that did not answer.
 
 import assert from 'node:assert/strict';
-import { PassThrough, Duplex } from 'node:stream';
+import type { Duplex } from 'node:stream';
+import { PassThrough } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 import { createSeriesSource } from '../../../../../actors/node/metrics/queries/series-source.ts';
 import type { SeriesSourceDependencies } from '../../../../../actors/node/metrics/queries/series-source.ts';
