@@ -2,10 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import type { ConfigMap, Secret } from 'kubernetes-types/core/v1.d.ts';
 import type { EndpointSlice } from 'kubernetes-types/discovery/v1.d.ts';
+import { openVolumeDirectory } from '../../actors/peer/host/adapters/storage-adapters.ts';
 import { NEWEST_LEVEL, nodeDisk, OLDEST_LEVEL, surveyLog } from '../../consensus/index.ts';
 import type { ReleasedVersion } from '../e2e/released-build.ts';
 import { insist, type SmallZone } from '../e2e/small-zone.ts';
@@ -23,6 +24,7 @@ import {
   removeDirectory,
   ROWS,
   rowsPath,
+  volumesOf,
   ZONE_PEERS,
 } from './recorded-zone.ts';
 
@@ -30,6 +32,9 @@ const SLICES_PATH =
   '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?labelSelector=kubernetes.io/service-name=web';
 
 const isServedAsItIs = (version: ReleasedVersion): boolean => version === '0.5.0';
+
+const removeVolumes = (peer: string): void =>
+  rmSync(openVolumeDirectory(peer), { recursive: true, force: true });
 
 function withRecordedData(
   version: ReleasedVersion,
@@ -39,11 +44,18 @@ function withRecordedData(
     removeDirectory(version);
     mkdirSync(directoryOf(version));
     execFileSync('tar', ['-xzf', archiveOf(version), '-C', directoryOf(version)]);
+    const owners = hasVolumes(version) ? readdirSync(volumesOf(version)) : [];
+    for (const peer of owners) {
+      removeVolumes(peer);
+      mkdirSync(dirname(openVolumeDirectory(peer)), { recursive: true });
+      execFileSync('mv', [join(volumesOf(version), peer), openVolumeDirectory(peer)]);
+    }
     const zone = createRecordedZone(version);
     try {
       await use(zone);
     } finally {
       await zone.end();
+      owners.forEach(removeVolumes);
       removeDirectory(version);
     }
   });

@@ -3,6 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { openVolumeDirectory } from '../../actors/peer/host/adapters/storage-adapters.ts';
 import { run } from '../e2e/cluster.ts';
 import { releasedProgram, type ReleasedVersion } from '../e2e/released-build.ts';
 import { insist, type SmallZone } from '../e2e/small-zone.ts';
@@ -22,6 +23,7 @@ import {
   removeDirectory,
   ROWS,
   rowsPath,
+  volumesOf,
   ZONE_PEERS,
 } from './recorded-zone.ts';
 
@@ -55,7 +57,11 @@ async function recordLonePeer(version: ReleasedVersion, program: string): Promis
       run(process.execPath, [program, ...backup, kubeconfig, passphraseFlag(version)]),
     );
   }
+  const { peer } = await zone.status(LONE_PEER);
   await zone.end();
+  if (!hasVolumes(version)) return;
+  mkdirSync(volumesOf(version));
+  execFileSync('mv', [openVolumeDirectory(peer), volumesOf(version)]);
 }
 
 async function recordZone(version: ReleasedVersion, program: string): Promise<void> {

@@ -23,6 +23,10 @@ export const directoryOf = (version: ReleasedVersion): string => `/tmp/skein-rel
 
 export const backupOf = (version: ReleasedVersion): string => join(directoryOf(version), 'backup');
 
+/** A peer of root keeps the volumes of processes outside its directory. The archive has them here, by the peer's id. */
+export const volumesOf = (version: ReleasedVersion): string =>
+  join(directoryOf(version), 'volumes');
+
 export const passphraseFlag = (version: ReleasedVersion): string =>
   `--passphrase-file=${join(directoryOf(version), 'passphrase')}`;
 
