@@ -49,15 +49,11 @@ export function createGossipGate(): GossipGate {
 
   const of = (peer: PeerId): Allowance => {
     goneMs.delete(peer);
-    const known = allowances.get(peer);
-    if (known !== undefined) return known;
-    const fresh = {
+    return allowances.getOrInsertComputed(peer, () => ({
       messages: createTokenBucket(MESSAGES),
       bytes: createTokenBucket(MESSAGE_BYTES),
       hints: createTokenBucket(HINTS),
-    };
-    allowances.set(peer, fresh);
-    return fresh;
+    }));
   };
 
   return {

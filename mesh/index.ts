@@ -1,6 +1,5 @@
 // The public interface of the mesh for the other folders.
 
-export { createMemoryAddressBook } from './links/address-book.ts';
 export type { AddressBook } from './links/address-book.ts';
 export { createMesh } from './create-mesh.ts';
 export type { CountingMesh } from './create-mesh.ts';

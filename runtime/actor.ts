@@ -22,11 +22,12 @@ export interface ActorRef<in M> {
 }
 
 /** A notification from the actor system to an actor, separate from the actor's messages. */
-export type Signal =
+export interface Signal {
   /** A child ended and will not be restarted. */
-  | { readonly type: 'child-stopped'; readonly name: string; readonly error?: Error | undefined }
-  /** An actor watched with `ctx.watch` ended, or its peer is gone. */
-  | { readonly type: 'terminated'; readonly address: Address };
+  readonly type: 'child-stopped';
+  readonly name: string;
+  readonly error?: Error | undefined;
+}
 
 /** Checks that an untrusted value is an M, and returns the reason when it is not. */
 export type MessageSchema = (value: unknown) => string | undefined;
@@ -89,9 +90,6 @@ export interface Context<M> {
   ) => ActorRef<C>;
   /** Stops a child of this actor, or the actor itself. */
   readonly stop: (ref: ActorRef<never>) => void;
-  /** When the watched actor ends, the signal `terminated` arrives once. */
-  readonly watch: (ref: ActorRef<never>) => void;
-  readonly unwatch: (ref: ActorRef<never>) => void;
   /**
    * Sends `message` to this actor after `delayMs`. A timer with the same key is replaced; a replaced or cancelled timer
    * never arrives.

@@ -1,7 +1,7 @@
 // Atomic file writes: the content goes to a temporary file, which is then renamed, so readers never see a part of it.
 
-import { renameSync, writeFileSync } from 'node:fs';
-import { rename, rm, writeFile } from 'node:fs/promises';
+import { closeSync, fsyncSync, openSync, renameSync, writeFileSync } from 'node:fs';
+import { open, rename, rm, writeFile } from 'node:fs/promises';
 
 const OWNER_ONLY = 0o600;
 
@@ -43,4 +43,19 @@ export function writeFileAtomicSync(
 ): void {
   writeFileSync(`${path}.part`, text, { mode, flush });
   renameSync(`${path}.part`, path);
+}
+
+/** Flushes a file to the disk, or the entries of a directory after a rename. */
+export async function flushPath(path: string): Promise<void> {
+  const handle = await open(path);
+  await handle.sync().finally(() => handle.close());
+}
+
+export function flushPathSync(path: string): void {
+  const descriptor = openSync(path, 'r');
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
 }

@@ -43,8 +43,6 @@ export function createCell(
     mailbox: createMailbox(actor.mailboxLimit ?? DEFAULT_MAILBOX_LIMIT),
     timers: createTimers(kernel.clock, (parcel) => deposit(cell, parcel)),
     children: new Map(),
-    watchers: new Set(),
-    watching: new Map(),
     effects: new Set(),
     questions: new Set(),
     notify: (message) => {

@@ -8,7 +8,6 @@ import { asSkeinError, failed, isResult, ok, SkeinError, type Result } from './e
 import { Parcel } from './mailbox.ts';
 import { untraced } from './processing.ts';
 import { createRef, findCell } from './refs.ts';
-import { unwatch, watch } from './watch.ts';
 
 /** The most effects (promises) that one actor may run at once; further effects fail with `overloaded`. */
 const EFFECTS_LIMIT = 10_000;
@@ -32,10 +31,6 @@ export function createContext(cell: Cell): Context<unknown> {
       return kernel.spawn(cell, name, actor as unknown as AnyActor, args, supervision).ref;
     },
     stop: (ref) => stop(cell, ref),
-    watch: (ref) => {
-      if (isActive(cell)) watch(cell, ref.address);
-    },
-    unwatch: (ref) => unwatch(cell, ref.address),
     after: (key, delayMs, message) => {
       if (isActive(cell)) cell.timers.set(key, delayMs, message);
     },

@@ -49,11 +49,22 @@ export type Result<T> =
 
 export const ok = <T>(value: T): Result<T> => ({ ok: true, value });
 export const failed = (error: SkeinError): Result<never> => ({ ok: false, error });
+export const failedWith = (code: ErrorCode, message: string): Result<never> =>
+  failed(new SkeinError(code, message));
 
 /** The value of a Result, for code that reports failures by throwing. */
 export function unwrap<T>(result: Result<T>): T {
   if (result.ok) return result.value;
   throw result.error;
+}
+
+/** The result of `read`, or undefined if it throws. For input whose absence and damage need no explanation. */
+export function orUndefined<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch {
+    return undefined;
+  }
 }
 
 /** Recognises a Result by its fields; no other value has `ok` beside a value or an error. */

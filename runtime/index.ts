@@ -5,15 +5,24 @@ export { createActorSystem } from './actor-system.ts';
 export type { Actor, ActorRef, Context, Signal, Supervision } from './actor.ts';
 export { formatAddress, parseAddress } from './address.ts';
 export type { Address } from './address.ts';
-export { replaceFile, writeFileAtomic, writeFileAtomicSync } from './atomic-file.ts';
+export {
+  flushPath,
+  flushPathSync,
+  replaceFile,
+  writeFileAtomic,
+  writeFileAtomicSync,
+} from './atomic-file.ts';
+export { bufferOf } from './buffer-of.ts';
 export { untilSharedWakeup, type Clock, type Timer } from './clock.ts';
 export type { Dispatcher } from './dispatcher.ts';
 export {
   asSkeinError,
   assert,
   failed,
+  failedWith,
   isResult,
   ok,
+  orUndefined,
   SkeinError,
   unreachable,
   unwrap,
@@ -35,7 +44,7 @@ export { readHttpResponse, sendHttpRequest, startHttpTls, withHttpTimeout } from
 export type { HttpResponse } from './http-client.ts';
 export { createImmediateDispatcher } from './immediate-dispatcher.ts';
 export { int64BoundOf, toInt64, withInt64Bounds } from './int64.ts';
-export { isObject, mergePatch, ownField, setOwnField } from './json.ts';
+export { isObject, mergePatch, ownField, parseJson, setOwnField } from './json.ts';
 export { mapConcurrently } from './map-concurrently.ts';
 export { checkMsgpack, extendMsgpack, packr, pack, unpack } from './msgpack.ts';
 export type { LogFields, Logger, LogLevel } from './log.ts';
@@ -58,15 +67,10 @@ export type {
 } from './reconcile-loop.ts';
 export { readBuffered } from './read-buffered.ts';
 export { hasReason, reasonField } from './refusal-reasons.ts';
-export { createRingLogger } from './ring-logger.ts';
-export type { LogLine, RingLogger } from './ring-logger.ts';
 export { captureProgram, runProgram } from './run-program.ts';
 export type { ProgramOptions } from './run-program.ts';
 export { createSeededRandom } from './seeded-random.ts';
 export type { SeededRandom } from './seeded-random.ts';
-export type { SimulatedPeer } from './simulated-peer.ts';
-export { createSimulation } from './simulation.ts';
-export type { Simulation } from './simulation.ts';
 export { guardPort } from './port-guard.ts';
 export type { PortGuards } from './port-guard.ts';
 export { listProcesses } from './process-list.ts';

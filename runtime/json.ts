@@ -1,5 +1,10 @@
 // JSON values: telling objects apart, fields whose names come from users, and JSON merge patch.
 
+import { orUndefined } from './errors.ts';
+
+/** Undefined for text that is not JSON. */
+export const parseJson = (text: string): unknown => orUndefined(() => JSON.parse(text));
+
 /** True for a JSON object, but not for null or an array. */
 export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);

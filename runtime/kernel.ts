@@ -30,12 +30,6 @@ export interface Parent {
   readonly notify: (message: SystemMessage) => void;
 }
 
-/** An actor that is notified when a watched actor ends, and the address by which it knows the watched actor. */
-export interface Watcher {
-  readonly cell: Cell;
-  readonly address: Address;
-}
-
 export interface Cell extends Parent {
   readonly kernel: Kernel;
   readonly parent: Parent;
@@ -47,9 +41,6 @@ export interface Cell extends Parent {
   readonly incarnation: number;
   readonly mailbox: Mailbox;
   readonly timers: TimerTable;
-  readonly watchers: Set<Watcher>;
-  /** Functions that stop watching, by the watched address. */
-  readonly watching: Map<Address, () => void>;
   /** Running effects, aborted when the actor stops or restarts. */
   readonly effects: Set<AbortController>;
   /** Ids of requests that wait for a reply. */

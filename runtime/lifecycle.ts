@@ -65,8 +65,6 @@ function silence(cell: Cell): void {
   cell.backoff = undefined;
   for (const id of cell.questions) cell.kernel.asks.drop(id);
   cell.questions.clear();
-  for (const unwatch of cell.watching.values()) unwatch();
-  cell.watching.clear();
   const effects = [...cell.effects];
   cell.effects.clear();
   for (const effect of effects) effect.abort();
@@ -128,9 +126,5 @@ function end(cell: Cell): void {
     if (entry instanceof Parcel) continue;
     cell.kernel.deadLetter(cell.ref.address, entry, 'actor stopped');
   }
-  for (const { cell: watcher, address } of cell.watchers) {
-    watcher.notify({ type: 'terminated', address });
-  }
-  cell.watchers.clear();
   cell.parent.notify({ type: 'child-ended', name: cell.name, error: cell.failure });
 }

@@ -1,6 +1,5 @@
 // An actor's mailbox: signals of the system first, then messages in the order they came.
 
-import type { Address } from './address.ts';
 import { createFifo, type Fifo } from './fifo.ts';
 
 /** How many messages may wait when the actor sets no `mailboxLimit`. */
@@ -11,8 +10,7 @@ export type SystemMessage =
   | { readonly type: 'start' }
   | { readonly type: 'stop' }
   | { readonly type: 'child-ended'; readonly name: string; readonly error: Error | undefined }
-  | { readonly type: 'escalated'; readonly error: Error }
-  | { readonly type: 'terminated'; readonly address: Address };
+  | { readonly type: 'escalated'; readonly error: Error };
 
 /**
  * A message that the actor arranged for itself, from a timer, a reply or an effect. Its validity is checked when it is
@@ -30,7 +28,7 @@ export class Parcel {
 }
 
 export interface Mailbox {
-  /** Bounded by the number of children and of watched addresses: each sends one signal at its end. */
+  /** Bounded by the number of children: each sends one signal at its end. */
   readonly signals: Fifo<SystemMessage>;
   /** Queues a message; false when `limit` messages wait already. */
   readonly offer: (message: unknown) => boolean;

@@ -15,8 +15,6 @@ export interface RemoteResolver {
    * Sends a message to another peer, at most once. False if it certainly cannot be delivered; true guarantees nothing.
    */
   readonly send: (to: Address, message: unknown) => boolean;
-  /** Calls `lost` once when the peer of `address` is gone; returns a function that stops watching. */
-  readonly watch: (address: Address, lost: () => void) => () => void;
 }
 
 export interface ActorSystemOptions {

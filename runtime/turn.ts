@@ -54,10 +54,6 @@ function handleSystem(cell: Cell, message: SystemMessage): void {
       if (cell.status === 'restarting' || cell.status === 'stopping') endNext(cell);
       else handleSignal(cell, { ...message, type: 'child-stopped' });
       return;
-    case 'terminated':
-      // The signal is dropped if the address is no longer watched: it was unwatched, or the watching actor restarted.
-      if (cell.watching.delete(message.address)) handleSignal(cell, message);
-      return;
     default:
       unreachable(message);
   }

@@ -32,13 +32,14 @@ import { readStoredPeer } from '../actors/peer/host/stored-peer.ts';
 import { readPrice, usableListen } from '../actors/peer/host/host-machine.ts';
 import { adminPeriod } from '../actors/zone/pki/file-kubeconfig.ts';
 import { toDuplex } from '../mesh/libp2p/byte-stream.ts';
-import { createRingLogger, createSystemClock, ok } from '../runtime/index.ts';
+import { createSystemClock, ok } from '../runtime/index.ts';
 import { createHttpsFixture } from './actors/api/http/https-fixture.ts';
 import { containerConfig, podConfig, valueOf } from './actors/node/containers/driver-compliance.ts';
 import { makeProcessHarness } from './actors/node/containers/process-driver-harness.ts';
 import { adapters } from './adapter-list.ts';
 import { somePorts } from './some-ports.ts';
 import { until } from './until.ts';
+import { createRingLogger } from './runtime/simulator/ring-logger.ts';
 
 const run = promisify(execFile);
 const HOST = '127.0.0.1';

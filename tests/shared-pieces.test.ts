@@ -51,7 +51,6 @@ describe('the source', () => {
       // Flow control of a stream, or state of another kind.
       'actors/light-peers/partial-replica-server.ts',
       'mesh/',
-      'runtime/simulated-peer.ts',
     ]);
   });
 
@@ -77,7 +76,6 @@ describe('the source', () => {
       'cli/compose/deploy/host-access.ts',
       'cli/dashboard/events.ts',
       'cli/client/zones/zone-choice.ts',
-      'cli/access/revocation.ts',
       // A stored condition has no field for the detail, so the file that writes its message also reads it.
       'actors/objects/federation/run-once-zones.ts',
       'actors/zone/duties/sync-failure.ts',

@@ -64,22 +64,18 @@ interface Functions {
 const functionsBySet = new WeakMap<readonly Library[], Functions>();
 
 function functionsOf(libraries: readonly Library[]): Functions {
-  const known = functionsBySet.get(libraries);
-  if (known !== undefined) return known;
-  const overloads = new Map<string, Overload[]>();
-  for (const overload of libraries.flatMap((library) => library.overloads())) {
-    const same = overloads.get(overload.name);
-    if (same === undefined) overloads.set(overload.name, [overload]);
-    else same.push(overload);
-  }
-  const types = libraries.flatMap((library) => library.types ?? []);
-  const functions = {
-    overloads,
-    macros: new Set(libraries.flatMap((library) => library.macros ?? [])),
-    types: new Map([...TYPES, ...types.map((name) => [name, opaque(name)] as const)]),
-  };
-  functionsBySet.set(libraries, functions);
-  return functions;
+  return functionsBySet.getOrInsertComputed(libraries, () => {
+    const overloads = Map.groupBy(
+      libraries.flatMap((library) => library.overloads()),
+      (overload) => overload.name,
+    );
+    const types = libraries.flatMap((library) => library.types ?? []);
+    return {
+      overloads,
+      macros: new Set(libraries.flatMap((library) => library.macros ?? [])),
+      types: new Map([...TYPES, ...types.map((name) => [name, opaque(name)] as const)]),
+    };
+  });
 }
 
 export const grammarOf = ({ libraries = KUBERNETES, quotedNames = false }: Scope): Grammar => ({

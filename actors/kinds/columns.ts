@@ -93,3 +93,11 @@ export function selectorText(selector: LabelSelector | undefined): string {
 /** Labels in the form of a selector; `<none>` when there are none. */
 export const labelsText = (labels: Readonly<Record<string, string>> | undefined): string =>
   selectorText({ matchLabels: labels ?? {} });
+
+export const createdAtColumn = <K extends KindId>(): Column<K> =>
+  column(
+    'Created At',
+    'When it was created.',
+    ({ metadata }) => metadata?.creationTimestamp ?? '',
+    'date',
+  );

@@ -151,21 +151,3 @@ export const kindOfPlural = (plural: string): KindName | undefined => byPlural.g
 /** The API version as text: `apps/v1`, or `v1` for the core group. */
 export const apiVersionOf = ({ group, version }: Pick<KindNames, 'group' | 'version'>): string =>
   group === '' ? version : `${group}/${version}`;
-
-/** The kind of an object, from its apiVersion and kind; undefined when it is not served. */
-export const kindOfObject = (
-  apiVersion: string | undefined,
-  kind: string | undefined,
-): KindName | undefined =>
-  kindNames.find((name) => name === kind && apiVersionOf(KINDS[name].names) === apiVersion);
-
-/** Finds a kind by any of its names: `po`, `pods`, `pod`, `Pod`, `deployments.apps`. */
-export function kindOfAlias(alias: string): KindName | undefined {
-  const [name, ...group] = alias.toLowerCase().split('.');
-  return kindNames.find((kind) => {
-    const { names } = KINDS[kind];
-    if (group.length > 0 && group.join('.') !== names.group) return false;
-    const known = [names.plural, names.singular, kind.toLowerCase(), ...names.shortNames];
-    return known.includes(name!);
-  });
-}

@@ -28,8 +28,7 @@ export function peerHealth(mesh: Pick<Mesh, 'member' | 'onMember'>, clock: Clock
     deadForMs: (peer) => {
       const status = mesh.member(peer)?.status;
       if (status === 'alive' || status === 'suspect') return 0;
-      const since = goneSince.get(peer) ?? clock.monotonicMs();
-      goneSince.set(peer, since);
+      const since = goneSince.getOrInsertComputed(peer, () => clock.monotonicMs());
       return clock.monotonicMs() - since;
     },
   };

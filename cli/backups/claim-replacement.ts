@@ -7,7 +7,7 @@ import { repeatUntilAborted } from '../client/command-ports.ts';
 import type { OperationContext } from '../client/session.ts';
 import { waitFor } from '../client/waiting.ts';
 import { reportingHeldRequests } from '../network/held-requests.ts';
-import { asFailure, refused } from '../shell/failure.ts';
+import { refused } from '../shell/failure.ts';
 import { untilMounted } from '../storage/claim-holder.ts';
 import { undo } from '../storage/storage-context.ts';
 import {
@@ -49,17 +49,9 @@ function specOf({ claims }: Replacement): MoveSpec {
 
 const movesOf = ({ context, namespace }: Replacement) => context.client.api.volumeMoves(namespace);
 
-async function createMove(replacement: Replacement, isDryRun: boolean): Promise<VolumeMoveObject> {
+function createMove(replacement: Replacement, isDryRun: boolean): Promise<VolumeMoveObject> {
   const query = { dryRun: isDryRun ? 'All' : undefined };
-  try {
-    return await movesOf(replacement).create({ spec: specOf(replacement) }, { query });
-  } catch (error) {
-    // A peer of 0.5.0 gives no code for this.
-    if (!asFailure(error).message.includes('spec.restore: name one claim')) throw error;
-    throw refused(
-      'This peer replaces only one claim at a time: upgrade it first. Nothing was changed.',
-    );
-  }
+  return movesOf(replacement).create({ spec: specOf(replacement) }, { query });
 }
 
 /** Reads the move, and throws once it has failed or another has taken its place. */

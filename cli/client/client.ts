@@ -2,7 +2,7 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { WebSocket } from 'ws';
-import type { Clock, Random, Timer } from '../../runtime/index.ts';
+import { parseJson, type Clock, type Random, type Timer } from '../../runtime/index.ts';
 import { CommandFailure, EXIT, UnreachablePeer, unreachablePeer } from '../shell/failure.ts';
 import type { PeerAccess } from './kubeconfig/kubeconfig.ts';
 import {
@@ -92,12 +92,8 @@ export function warningsOf(header: string | undefined): readonly string[] {
 
 /** Turns the API's error into a failure: the message of its Status, and the disruption budget that it names. */
 function refusal(code: number, text: string, peer: PeerAccess): CommandFailure {
-  let status: Json = {};
-  try {
-    status = JSON.parse(text) as Json;
-  } catch {
-    // The response is empty or comes from a proxy, so only the status code is known.
-  }
+  // Of a response that is empty or comes from a proxy, only the status code is known.
+  const status = (parseJson(text) ?? {}) as Json;
   const { reason = '', details } = status as {
     reason?: string;
     details?: { causes?: readonly { reason?: string; message?: string; field?: string }[] };

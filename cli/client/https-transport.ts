@@ -113,9 +113,7 @@ export function createHttpsTransport(): ApiTransport {
   const agentOf = (peer: PeerAccess): Agent => {
     const { server, serverName, authority, certificate, skipVerification, foundIn } = peer;
     const key = [server, serverName, authority, certificate, skipVerification, foundIn].join('\0');
-    const agent = agents.get(key) ?? new Agent({ keepAlive: true, ...tlsOf(peer) });
-    agents.set(key, agent);
-    return agent;
+    return agents.getOrInsertComputed(key, () => new Agent({ keepAlive: true, ...tlsOf(peer) }));
   };
   return {
     send: (peer, request, options) => send(agentOf(peer), peer, request, options),

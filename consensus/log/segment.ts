@@ -1,6 +1,6 @@
 // The format of a log segment: a preamble, a header record, then records up to the first zeros.
 
-import { SkeinError } from '../../runtime/index.ts';
+import { bufferOf, SkeinError } from '../../runtime/index.ts';
 import type { ReplicaId } from '../raft/types.ts';
 import type { ReadRecord } from './record.ts';
 import { readRecord, nextWrite, recordBytes, recordTypes, writesBetween } from './record.ts';
@@ -101,7 +101,7 @@ export function readHeader(
     throw corruptLog(path, PREAMBLE_BYTES, 'its header fails its checksum');
   }
   const { data } = headerRecord;
-  const view = Buffer.from(data.buffer, data.byteOffset, data.length);
+  const view = bufferOf(data);
   const header: SegmentHeader = {
     replicaId: view.readUIntLE(0, 6),
     sequence: view.readUIntLE(6, 6),

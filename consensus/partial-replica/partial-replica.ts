@@ -132,13 +132,12 @@ function write(tree: Tree, row: UpdateRow, revision: Revision): readonly WatchEv
 }
 
 function viewOf(tree: Tree, revision: () => Revision): StoreView {
-  const range: StoreView['range'] = (from, end, { revision: at, limit = 0, reverse } = {}) => {
+  const range: StoreView['range'] = (from, end, { revision: at, limit = 0 } = {}) => {
     // Only the present revision exists. Serving it for another would give a paged list pages of different revisions.
     if (at !== undefined && at !== revision()) throw compactedError(at, revision());
     const kvs: KeyValue[] = [];
-    const entries = reverse ? tree.entriesReversed(end, undefined, true) : tree.entries(from);
-    for (const [key, { kv }] of entries) {
-      if (key < from || key >= end) break;
+    for (const [key, { kv }] of tree.entries(from)) {
+      if (key >= end) break;
       if (limit > 0 && kvs.length === limit) return { kvs, more: true, revision: revision() };
       kvs.push(kv);
     }

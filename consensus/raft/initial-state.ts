@@ -20,12 +20,6 @@ export interface InitialState {
   readonly entries: readonly Entry[];
 }
 
-/** The state of a new replica that waits for a leader. All replicas but the first start like this. */
-export const blankState: InitialState = {
-  hardState: { term: 0, vote: 0, commit: 0 },
-  entries: [],
-};
-
 /**
  * The state of the first replica of a log: it is the only voter, and has an empty state machine as the snapshot at
  * index 1. Since the log begins after it, replicas that join later get a snapshot, and with it the configuration.

@@ -2,7 +2,7 @@
 //
 //   for each entry: term (48 bits), type (8), length of data (32), data; the index follows from the place
 
-import { SkeinError } from '../../runtime/index.ts';
+import { bufferOf, SkeinError } from '../../runtime/index.ts';
 import type { Entry } from '../raft/types.ts';
 
 const HEADER_BYTES = 11;
@@ -27,7 +27,7 @@ export function packEntries(entries: readonly Entry[]): Uint8Array {
 /** Reverses `packEntries`; `firstIndex` is the index of the first entry. The data are views. Throws `invalid`. */
 export function unpackEntries(packed: Uint8Array, firstIndex: number): Entry[] {
   if (!(packed instanceof Uint8Array)) throw brokenOff();
-  const bytes = Buffer.from(packed.buffer, packed.byteOffset, packed.length);
+  const bytes = bufferOf(packed);
   const entries: Entry[] = [];
   let at = 0;
   while (at < bytes.length) {

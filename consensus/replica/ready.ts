@@ -64,9 +64,7 @@ function sendMessages(replica: Replica, ctx: ReplicaContext, messages: readonly 
       message.type === 'append'
         ? { ...message, entries: replica.packEntries(message.entries) }
         : message;
-    const batch = byReplica.get(message.to);
-    if (batch === undefined) byReplica.set(message.to, [sent]);
-    else batch.push(sent);
+    byReplica.getOrInsert(message.to, []).push(sent);
   }
   const { self: from, lagMs, wasLeader, idling } = replica;
   const isIdle = wasLeader && idling.isAsleep;

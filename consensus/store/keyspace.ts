@@ -276,14 +276,6 @@ function visitRange(
       newest: revision,
     });
   }
-  if (options.reverse === true) {
-    for (const [key, history] of tree.entriesReversed(end, undefined, true)) {
-      if (key < from) break;
-      const kv = seenAt(history, at);
-      if (kv !== undefined && visit(kv) === true) break;
-    }
-    return at;
-  }
   tree.forRange(from, end, false, (_key, history) => {
     const kv = seenAt(history, at);
     return kv !== undefined && visit(kv) === true ? { break: true } : undefined;

@@ -4,7 +4,7 @@
 
 import { Packr } from 'msgpackr';
 
-import { assert, failed, ok, SkeinError } from '../../runtime/index.ts';
+import { assert, bufferOf, failed, ok, SkeinError } from '../../runtime/index.ts';
 import type { ErrorCode, Result } from '../../runtime/index.ts';
 import type { KeyspaceImage } from './keyspace.ts';
 import { NEWEST_LEVEL } from './format-levels.ts';
@@ -180,7 +180,7 @@ export function createStateReader<A>(builder: StateBuilder<A>): {
 }
 
 function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
+  return bufferOf(bytes);
 }
 
 function checkLevel(level: unknown): void {

@@ -74,8 +74,6 @@ export interface RangeOptions {
   /** An older revision that is still kept; by default the newest applied here. */
   readonly revision?: Revision;
   readonly limit?: number;
-  /** Returns the last keys first; with a limit, the last ones. */
-  readonly reverse?: boolean;
 }
 
 export interface RangeResult {

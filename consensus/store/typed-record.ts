@@ -92,11 +92,8 @@ export function defineRecords<T>(
   { ifInvalid }: RecordOptions = {},
 ): TypedRecords<T> {
   const cache = new WeakMap<Entry, Checked<T>>();
-  const checkOnce = (entry: Entry): Checked<T> => {
-    const checked = cache.get(entry) ?? check(schema, entry.value);
-    cache.set(entry, checked);
-    return checked;
-  };
+  const checkOnce = (entry: Entry): Checked<T> =>
+    cache.getOrInsertComputed(entry, () => check(schema, entry.value));
   const valueOf = (checked: Checked<T>): T | undefined =>
     checked.problem === undefined ? checked.value : undefined;
   const parse = (text: string): T | undefined => valueOf(check(schema, text));

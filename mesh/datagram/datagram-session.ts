@@ -5,11 +5,11 @@
 // At first the other side's address is the link's. Later it is the source of the newest genuine datagram, since a NAT
 // may have changed it or the peer may have moved. Only genuine datagrams are answered, each with one of the same size.
 
-import { assert, type Clock, type Random, type Timer } from '../../runtime/index.ts';
+import type { HostPort } from '../links/host-port.ts';
+import { assert, bufferOf, type Clock, type Random, type Timer } from '../../runtime/index.ts';
 import { DATAGRAM_LIMIT_BYTES } from '../transport.ts';
 import type { LinkKeys } from './datagram-cipher.ts';
 import { createDatagramPath } from './datagram-path.ts';
-import type { Endpoint } from './datagram-socket.ts';
 import { PREAMBLE_BYTES, createOpener, createSealer } from './sealed-datagram.ts';
 
 /** The caller's data, a probe, or the answer to a probe. */
@@ -22,10 +22,10 @@ const NOTHING = new Uint8Array(0);
 export interface SessionTerms {
   readonly keys: LinkKeys;
   /** The other side's address. Undefined while unknown, in which case the other side has to send first. */
-  readonly endpoint: Endpoint | undefined;
+  readonly endpoint: HostPort | undefined;
   readonly clock: Clock;
   readonly random: Random;
-  readonly send: (bytes: Uint8Array, to: Endpoint) => void;
+  readonly send: (bytes: Uint8Array, to: HostPort) => void;
   readonly received: (bytes: Uint8Array) => void;
 }
 
@@ -34,7 +34,7 @@ export interface DatagramSession {
   /** Returns false unless datagrams are known to pass in both directions. */
   readonly send: (bytes: Uint8Array) => boolean;
   /** Handles a datagram with this session's id, and returns whether it was authentic. */
-  readonly receive: (datagram: Uint8Array, from: Endpoint) => 'genuine' | 'replayed' | 'forged';
+  readonly receive: (datagram: Uint8Array, from: HostPort) => 'genuine' | 'replayed' | 'forged';
   readonly close: () => void;
 }
 
@@ -97,7 +97,7 @@ export function createDatagramSession(terms: SessionTerms): DatagramSession {
         endpoint = from;
         path.moved(nowMs);
       }
-      const view = Buffer.from(plain.buffer, plain.byteOffset, plain.byteLength);
+      const view = bufferOf(plain);
       path.acknowledge(view.readUInt32BE(SEEN_AT), nowMs);
       if (kind === 'probe') transmit('answer', NOTHING);
       time();

@@ -7,6 +7,7 @@
 // and a datagram with an unknown id is dropped before anything is decrypted. The counter is the nonce and gives the
 // order.
 
+import { bufferOf } from '../../runtime/index.ts';
 import { DATAGRAM_LIMIT_BYTES } from '../transport.ts';
 import { SESSION_ID_BYTES, TAG_BYTES, decrypt, encrypt } from './datagram-cipher.ts';
 import type { DirectionKeys } from './datagram-cipher.ts';
@@ -76,7 +77,7 @@ export function createOpener(keys: DirectionKeys): Opener {
   const window = createReplayWindow();
   return {
     open: (datagram) => {
-      const bytes = viewOf(datagram);
+      const bytes = bufferOf(datagram);
       const counter = bytes.readUInt32BE(COUNTER_AT);
       if (!window.isFresh(counter)) return 'replayed';
       const header = bytes.subarray(0, HEADER_BYTES);
@@ -98,10 +99,5 @@ export function sessionIdOf(datagram: Uint8Array): string | undefined {
 }
 
 export function sessionIdText(sessionId: Uint8Array): string {
-  return viewOf(sessionId).toString('latin1');
-}
-
-/** Wraps the same bytes as a Buffer, without a copy. */
-function viewOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  return bufferOf(sessionId).toString('latin1');
 }

@@ -2,8 +2,9 @@
 
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
+import type { HostPort } from '../links/host-port.ts';
 import type { Logger } from '../../runtime/index.ts';
-import type { DatagramSocket, Endpoint, Received } from './datagram-socket.ts';
+import type { DatagramSocket, Received } from './datagram-socket.ts';
 
 const IPV4_ANY = '0.0.0.0';
 const IPV6_ANY = '::';
@@ -13,7 +14,7 @@ const IPV6_ANY = '::';
  * undefined: the mesh then works without datagrams.
  */
 export async function openUdpSocket(
-  { host, port }: Endpoint,
+  { host, port }: HostPort,
   received: Received,
   log: Logger,
 ): Promise<DatagramSocket | undefined> {

@@ -1,6 +1,7 @@
 // Gives busy lanes a dedicated connection. The side that dialled the link dials it, and retries with exponential
 // back-off. Pure.
 
+import type { HostPort } from '../links/host-port.ts';
 import type { Clock, Logger } from '../../runtime/index.ts';
 import type { PeerId } from '../transport.ts';
 import { dedicatedIdText, type DedicatedKeys } from './dedicated-keys.ts';
@@ -13,23 +14,17 @@ const DIAL_TIMEOUT_MS = 5_000;
 const PAUSE_FIRST_MS = 5_000;
 const PAUSE_LONGEST_MS = 15 * 60_000;
 
-/** Where the other side of a link listens. */
-export interface DedicatedAddress {
-  readonly host: string;
-  readonly port: number;
-}
-
 export interface DedicatedTerms {
   readonly peer: PeerId;
   readonly keys: DedicatedKeys;
   /** The address to dial; undefined on the side that accepted the link. */
-  readonly at: DedicatedAddress | undefined;
+  readonly at: HostPort | undefined;
 }
 
 /** Opens sockets and attaches lanes to them. */
 interface DedicatedDialler<S> {
   /** Rejects if the connection fails, or the signal aborts. */
-  readonly dial: (at: DedicatedAddress, keys: DedicatedKeys, signal: AbortSignal) => Promise<S>;
+  readonly dial: (at: HostPort, keys: DedicatedKeys, signal: AbortSignal) => Promise<S>;
   readonly putOn: (socket: S, ticket: Ticket) => void;
 }
 
@@ -63,11 +58,7 @@ export function createDedicatedLinks<S>(options: DedicatedLinksOptions<S>): Dedi
   const links = new Map<string, ExpectedConnection<S>>();
 
   /** Creates the dialler for one link's dedicated connection, with its back-off. */
-  const createDialling = (
-    { peer, keys }: DedicatedTerms,
-    at: DedicatedAddress,
-    lane: DedicatedLane,
-  ) => {
+  const createDialling = ({ peer, keys }: DedicatedTerms, at: HostPort, lane: DedicatedLane) => {
     let dialling: AbortController | undefined;
     let pauseMs = PAUSE_FIRST_MS;
     let notBeforeMs = 0;

@@ -10,6 +10,7 @@ import {
   verify,
   type KeyObject,
 } from 'node:crypto';
+import { bufferOf } from '../../runtime/index.ts';
 
 /** PKCS#8 wrapper of a raw Ed25519 key (RFC 8410 section 10). */
 const PKCS8_PREFIX = Buffer.from('302e020100300506032b657004220420', 'hex');
@@ -59,7 +60,7 @@ export type Verifier = (bytes: Uint8Array, signature: Uint8Array) => boolean;
 export function verifierOf(publicKey: Uint8Array): Verifier | undefined {
   if (publicKey.length !== ED25519_KEY_BYTES) return undefined;
   // The key is imported as JWK, since OpenSSL 3 takes nine times as long to parse the same key from DER.
-  const x = viewOf(publicKey).toString('base64url');
+  const x = bufferOf(publicKey).toString('base64url');
   try {
     const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' });
     return (bytes, signature) => signature.length === 64 && checked(key, bytes, signature);
@@ -91,15 +92,8 @@ export function sameSecret(one: Uint8Array, other: Uint8Array): boolean {
 const privateKeys = new WeakMap<Uint8Array, KeyObject>();
 
 function privateKey(seed: Uint8Array): KeyObject {
-  const known = privateKeys.get(seed);
-  if (known !== undefined) return known;
-  const der = Buffer.concat([PKCS8_PREFIX, seed]);
-  const key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
-  privateKeys.set(seed, key);
-  return key;
-}
-
-/** Wraps the same bytes as a Buffer, without a copy. */
-function viewOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  return privateKeys.getOrInsertComputed(seed, () => {
+    const der = Buffer.concat([PKCS8_PREFIX, seed]);
+    return createPrivateKey({ key: der, format: 'der', type: 'pkcs8' });
+  });
 }

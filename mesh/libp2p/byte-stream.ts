@@ -7,7 +7,7 @@ import { Duplex } from 'node:stream';
 import type { Stream } from '@libp2p/interface';
 import { pipe } from 'it-pipe';
 import { Uint8ArrayList } from 'uint8arraylist';
-import { SkeinError } from '../../runtime/index.ts';
+import { bufferOf, SkeinError } from '../../runtime/index.ts';
 import { onStreamBreak } from './stream-break.ts';
 
 /** The bytes that a reader may leave unread before the other side has to wait; the muxer's window adds to it. */
@@ -69,7 +69,7 @@ export function toDuplex(
         // All chunks are pushed even when the buffer is full: they are in memory already, bounded by the muxer's
         // window.
         let wantsMore = true;
-        for (const chunk of next.value) wantsMore = duplex.push(viewOf(chunk));
+        for (const chunk of next.value) wantsMore = duplex.push(bufferOf(chunk));
         if (!wantsMore) return;
       }
     } finally {
@@ -119,7 +119,7 @@ export function toDuplex(
   });
   // The link may break before its user listens for errors, and its end is reported anyway.
   duplex.on('error', () => undefined);
-  if (rest !== undefined && rest.length > 0) duplex.push(viewOf(rest));
+  if (rest !== undefined && rest.length > 0) duplex.push(bufferOf(rest));
   const sent = pipe(source, stream.sink).catch((error: Error) => void duplex.destroy(error));
   onStreamBreak(stream, (hasRemoteEnded) => {
     isBroken = true;
@@ -136,8 +136,3 @@ export function toDuplex(
 
 const brokenStream = (): SkeinError =>
   new SkeinError('unavailable', 'the stream was reset, or the link to the other peer was lost');
-
-/** Wraps the same bytes as a Buffer, without a copy. */
-function viewOf(bytes: Uint8Array): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}

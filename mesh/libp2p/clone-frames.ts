@@ -2,7 +2,7 @@
 // Pure.
 
 import { z } from 'zod';
-import { pack, unpack } from '../../runtime/index.ts';
+import { orUndefined, pack, unpack } from '../../runtime/index.ts';
 import { incarnationClaim } from '../identity/clone-detection.ts';
 import { CONTROL_MESSAGE_V1 } from './control-messages.ts';
 
@@ -19,9 +19,5 @@ export const encodeCloneFrame = (frame: CloneFrame): Uint8Array =>
 
 /** Undefined for a malformed frame, or a frame of a later version. */
 export function decodeCloneFrame(frame: Uint8Array): CloneFrame | undefined {
-  try {
-    return frameContent.safeParse(unpack(frame.subarray(1))).data;
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => frameContent.safeParse(unpack(frame.subarray(1))).data);
 }

@@ -103,9 +103,7 @@ export function createConnectionGate(clock: Clock): ConnectionGate {
   const grouped = (): ReadonlyMap<string, readonly string[]> => {
     const byHost = new Map<string, string[]>();
     for (const [key, { host }] of waiting) {
-      const keys = byHost.get(host);
-      if (keys === undefined) byHost.set(host, [key]);
-      else keys.push(key);
+      byHost.getOrInsert(host, []).push(key);
     }
     return byHost;
   };

@@ -47,8 +47,9 @@ export function createGatedRegistrar(
         stream.abort(new SkeinError('unauthorized', 'not admitted'));
         return;
       }
-      const allowance = allowances.get(connection) ?? createTokenBucket(SERVICE_BYTES);
-      allowances.set(connection, allowance);
+      const allowance = allowances.getOrInsertComputed(connection, () =>
+        createTokenBucket(SERVICE_BYTES),
+      );
       stream.source = paced(stream.source, allowance, clock);
       await handler(data);
     };

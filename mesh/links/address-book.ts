@@ -14,15 +14,3 @@ export interface AddressBook {
   /** Replaces all entries durably. */
   readonly save: (entries: readonly AddressBookEntry[]) => Promise<void>;
 }
-
-/** An address book in memory, for simulations and tests. */
-export function createMemoryAddressBook(initial: readonly AddressBookEntry[] = []): AddressBook {
-  let stored = initial;
-  return {
-    load: () => Promise.resolve(stored),
-    save: (entries) => {
-      stored = entries;
-      return Promise.resolve();
-    },
-  };
-}

@@ -1,7 +1,6 @@
 // Routes actor messages between peers: turns refs into addresses and back, and picks each path's lane.
 
 import {
-  parseAddress,
   type ActorSystem,
   type Address,
   type Carried,
@@ -83,26 +82,13 @@ export function createRemoteRouter(
     return undefined;
   };
 
-  /** Only membership decides that a peer is gone, since a lost link may be back in a moment. */
-  const watch = (address: Address, lost: () => void): (() => void) => {
-    const peer = parseAddress(address)?.peer;
-    const stop = view.onMember((event) => {
-      const { member } = event;
-      if (event.type !== 'status' || member.peer !== peer) return;
-      if (!isGone(member.status)) return;
-      stop();
-      lost();
-    });
-    return stop;
-  };
-
   const linkLost = (peer: PeerId): void => system.linkLost(peer);
   // A frozen peer may keep its link for a long time. Once the peer is declared dead, requests to it fail.
   view.onMember(({ type, member }) => {
     if (type === 'status' && isGone(member.status)) linkLost(member.peer);
   });
 
-  return { resolver: { send, watch }, incoming, linkLost, counters };
+  return { resolver: { send }, incoming, linkLost, counters };
 }
 
 const isGone = (status: MemberStatus): boolean => status === 'dead' || status === 'left';

@@ -1,13 +1,10 @@
 // Parses JSON where YAML is expected: one value, or several objects in a row as `jq '.items[]'` prints them. Pure.
 
+import { orUndefined } from '../errors.ts';
 import { endOfBrackets } from './margins.ts';
 
 function parsed(text: string): readonly unknown[] | undefined {
-  try {
-    return [JSON.parse(text)];
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => [JSON.parse(text)]);
 }
 
 /** Undefined if the text is not completely JSON. It may still be YAML. */

@@ -5,7 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createProcessContainerDriver } from '../../actors/node/containers/process/process-container-driver.ts';
 import { findKeeper } from '../../actors/node/containers/process/keeper-launcher.ts';
-import { createRingLogger, createSystemClock, type Result } from '../../runtime/index.ts';
+import { createSystemClock, type Result } from '../../runtime/index.ts';
+import { createRingLogger } from '../runtime/simulator/ring-logger.ts';
 
 const PODS = 30;
 const PARALLEL = 4;

@@ -12,8 +12,9 @@ import { readExported } from '../../actors/node/metrics/scrape/scrape-text.ts';
 import { openTable } from '../../actors/node/metrics/store/series-head.ts';
 import { openSeriesStore, type SeriesStore } from '../../actors/node/metrics/store/series-store.ts';
 import { nodeDisk } from '../../consensus/index.ts';
-import { createRingLogger, createSeededRandom, createSystemClock } from '../../runtime/index.ts';
+import { createSeededRandom, createSystemClock } from '../../runtime/index.ts';
 import { withoutPauses } from '../actors/node/metrics/store-fixture.ts';
+import { createRingLogger } from '../runtime/simulator/ring-logger.ts';
 
 const START_MS = 1.8e12;
 const PERIOD_MS = 30_000;

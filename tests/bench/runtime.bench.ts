@@ -3,13 +3,13 @@
 import {
   createActorSystem,
   createImmediateDispatcher,
-  createRingLogger,
-  createSimulation,
   createSystemClock,
   createSystemRandom,
   formatAddress,
 } from '../../runtime/index.ts';
 import type { Actor, ActorRef, ActorSystem } from '../../runtime/index.ts';
+import { createRingLogger } from '../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../runtime/simulator/simulation.ts';
 
 interface Ball {
   readonly type: 'ball';
@@ -124,7 +124,6 @@ async function networked(): Promise<number> {
         simulation.schedule(0.5 + delays.float(), () => target?.deliver(name, to, message));
         return true;
       },
-      watch: () => () => undefined,
     });
     systems.set(name, system);
     const next = formatAddress({ peer: `peer-${(index + 1) % networkPeers}`, path: 'relay' });

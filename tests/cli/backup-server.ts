@@ -10,9 +10,10 @@ import { createObjects } from '../../actors/objects/store/object-store.ts';
 import { backups } from '../../actors/resources/backup/backup-resource.ts';
 import { encodeCommand } from '../../consensus/store/command.ts';
 import { createStateMachine, type StateMachine } from '../../consensus/store/state-machine.ts';
-import { createRingLogger, createSystemClock } from '../../runtime/index.ts';
+import { createSystemClock } from '../../runtime/index.ts';
 import { createMemoryStore, type MemoryStore } from '../actors/objects/memory-store.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
+import { createRingLogger } from '../runtime/simulator/ring-logger.ts';
 
 export const PASSPHRASE = 'a passphrase for tests';
 const authority = { membershipSeed: Buffer.alloc(32, 1), api: { certificate: 'c', key: 'k' } };

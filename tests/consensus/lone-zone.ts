@@ -5,10 +5,10 @@ import type { ZoneLogOptions } from '../../consensus/replica/open-zone-log.ts';
 import {
   createActorSystem,
   createImmediateDispatcher,
-  createRingLogger,
   createSystemClock,
   createSystemRandom,
 } from '../../runtime/index.ts';
+import { createRingLogger } from '../runtime/simulator/ring-logger.ts';
 
 export interface LoneZone {
   readonly store: Store;

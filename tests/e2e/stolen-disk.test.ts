@@ -6,10 +6,11 @@ import { basename, join } from 'node:path';
 import { createSecretKeyring } from '../../actors/zone/pki/secret-key-distribution.ts';
 import { nodeDisk, surveyLog, type Store } from '../../consensus/index.ts';
 import { loadIdentity } from '../../mesh/index.ts';
-import { createRingLogger, createSystemClock, createSystemRandom } from '../../runtime/index.ts';
+import { createSystemClock, createSystemRandom } from '../../runtime/index.ts';
 import { skein, temporaryDirectory } from './cluster.ts';
 import { createSmallZone } from './small-zone.ts';
 import { eventually } from '../until.ts';
+import { createRingLogger } from '../runtime/simulator/ring-logger.ts';
 
 const SECRET = 'the-combination-is-1-2-3-4-5';
 

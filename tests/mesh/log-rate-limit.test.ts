@@ -2,7 +2,8 @@
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { limitLines } from '../../mesh/log-rate-limit.ts';
-import { createSimulation, type LogFields } from '../../runtime/index.ts';
+import type { LogFields } from '../../runtime/index.ts';
+import { createSimulation } from '../runtime/simulator/simulation.ts';
 
 describe('limited lines', () => {
   it('are few, and the next one says how many were left out', async () => {

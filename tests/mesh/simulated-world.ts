@@ -1,11 +1,14 @@
 // Meshes in virtual time, for tests: peers that start, end, come back and are asked what they see.
 
-import { createMemoryAddressBook, createMesh } from '../../mesh/index.ts';
+import { createMemoryAddressBook } from './memory-address-book.ts';
+import { createMesh } from '../../mesh/index.ts';
 import type { AddressBook, CountingMesh, MeshTiming, Transport } from '../../mesh/index.ts';
-import { createActorSystem, createRingLogger, createSimulation } from '../../runtime/index.ts';
-import type { RingLogger, SimulatedPeer, Simulation } from '../../runtime/index.ts';
+import { createActorSystem } from '../../runtime/index.ts';
 import { createSimulatedSigner } from '../simulation/simulated-signer.ts';
 import { createSimulatedNetwork, type SimulatedNetwork } from '../simulation/simulated-network.ts';
+import { createRingLogger, type RingLogger } from '../runtime/simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from '../runtime/simulator/simulation.ts';
+import type { SimulatedPeer } from '../runtime/simulator/simulated-peer.ts';
 
 export interface Node {
   readonly id: string;

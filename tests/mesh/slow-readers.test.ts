@@ -25,8 +25,9 @@ import { withIdleTimeout } from '../../actors/resources/backup/idle-timeout-stre
 import { withoutTrailer, withTrailer } from '../../actors/resources/backup/stream-trailer.ts';
 import { FEDERATION_SERVICES, openMessageStream } from '../../mesh/index.ts';
 import type { FederationLinks, FederationService, Mesh } from '../../mesh/index.ts';
-import { createRingLogger, createSystemClock, ok, unwrap } from '../../runtime/index.ts';
+import { createSystemClock, ok, unwrap } from '../../runtime/index.ts';
 import { BLOCK, createFlood, readSlowly, type Flood } from './slow-reader.ts';
+import { createRingLogger } from '../runtime/simulator/ring-logger.ts';
 
 /** Timers never fire, so none outlives its test. */
 const clock = { ...createSystemClock(), setTimer: () => ({ cancel: () => undefined }) };

@@ -5,12 +5,12 @@ import assert from 'node:assert/strict';
 import {
   createActorSystem,
   createImmediateDispatcher,
-  createRingLogger,
   createSystemClock,
   createSystemRandom,
 } from '../../runtime/index.ts';
 import type { ActorRef, ActorSystem } from '../../runtime/index.ts';
 import { diarist } from './simulated-system.ts';
+import { createRingLogger } from './simulator/ring-logger.ts';
 
 function createRealSystem(): ActorSystem {
   const clock = createSystemClock();

@@ -5,9 +5,10 @@ import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
 
 import { createAskTable } from '../../runtime/ask.ts';
-import { createSeededRandom, createSimulation } from '../../runtime/index.ts';
+import { createSeededRandom } from '../../runtime/index.ts';
 import type { Actor, ActorRef, ActorSystem, Context, Result } from '../../runtime/index.ts';
 import { at, createWorld, diarist, type World } from './simulated-system.ts';
+import { createSimulation } from './simulator/simulation.ts';
 
 type CounterMessage =
   | { readonly type: 'add'; readonly amount: number }

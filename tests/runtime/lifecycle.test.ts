@@ -2,14 +2,10 @@
 
 import assert from 'node:assert/strict';
 
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  SkeinError,
-  type ActorRef,
-} from '../../runtime/index.ts';
+import { createActorSystem, SkeinError, type ActorRef } from '../../runtime/index.ts';
 import { at, createWorld, diarist, fall, type Act } from './simulated-system.ts';
+import { createRingLogger } from './simulator/ring-logger.ts';
+import { createSimulation } from './simulator/simulation.ts';
 
 describe('an actor', () => {
   it('starts in its own turn and gets messages in the order they were told', async () => {
@@ -202,77 +198,6 @@ describe('an actor', () => {
         ['dead letter', undefined],
       ],
     );
-  });
-});
-
-describe('watching', () => {
-  it('notifies once when the watched actor stops, however it stops', async () => {
-    const { system, pass } = createWorld();
-    const diary: string[] = [];
-    const watcher = system.spawn('w', diarist('w', diary), undefined);
-    const quiet = system.spawn('quiet', diarist('quiet', []), undefined);
-    const fails = system.spawn('fails', diarist('fails', []), undefined);
-    watcher.tell((ctx) => {
-      ctx.watch(quiet);
-      ctx.watch(quiet);
-      ctx.watch(fails);
-    });
-    await pass(0);
-    quiet.tell((ctx) => ctx.stop(ctx.self));
-    await pass(0);
-    fails.tell(fall('oh'));
-    await pass(0);
-    assert.deepEqual(diary, [
-      'w start',
-      'w terminated skein://here/quiet',
-      'w terminated skein://here/fails',
-    ]);
-  });
-
-  it('notifies at once when there is no such actor', async () => {
-    const { system, pass } = createWorld();
-    const diary: string[] = [];
-    const watcher = system.spawn('w', diarist('w', diary), undefined);
-    watcher.tell((ctx) => ctx.watch(at<never>(system, 'nobody')));
-    watcher.tell((ctx) => ctx.watch(at<never>(system, 'someone', 'elsewhere')));
-    await pass(0);
-    assert.deepEqual(diary.slice(1), [
-      'w terminated skein://here/nobody',
-      'w terminated skein://elsewhere/someone',
-    ]);
-  });
-
-  it('does not notify after unwatch, even if the notification was already queued', async () => {
-    const { system, pass } = createWorld();
-    const diary: string[] = [];
-    const watcher = system.spawn('w', diarist('w', diary), undefined);
-    watcher.tell((ctx) => {
-      const nobody = at<never>(system, 'nobody');
-      ctx.watch(nobody);
-      ctx.unwatch(nobody);
-    });
-    await pass(0);
-    assert.deepEqual(diary, ['w start']);
-  });
-
-  it('goes on over a restart of the watched actor', async () => {
-    const { system, pass } = createWorld();
-    const diary: string[] = [];
-    const watcher = system.spawn('w', diarist('w', diary), undefined);
-    const target = system.spawn('t', diarist('t', []), undefined, {
-      directive: 'restart',
-      maxRestarts: 1,
-      withinMs: 1_000,
-      backoffMs: 10,
-    });
-    watcher.tell((ctx) => ctx.watch(target));
-    await pass(0);
-    target.tell(fall('one'));
-    await pass(100);
-    assert.deepEqual(diary, ['w start']);
-    target.tell(fall('two'));
-    await pass(100);
-    assert.deepEqual(diary, ['w start', 'w terminated skein://here/t']);
   });
 });
 

@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict';
 
-import { createRingLogger, createSimulation, createStreamLogger } from '../../runtime/index.ts';
+import { createStreamLogger } from '../../runtime/index.ts';
 import type { StreamLoggerOptions } from '../../runtime/index.ts';
+import { createRingLogger } from './simulator/ring-logger.ts';
+import { createSimulation } from './simulator/simulation.ts';
 
 function createLog(options: Partial<StreamLoggerOptions> & { readonly isTTY?: boolean }) {
   const lines: string[] = [];

@@ -1,8 +1,9 @@
 // A guarded port ends every call, and keeps the promise of a Result.
 
 import assert from 'node:assert/strict';
-import { createSimulation, guardPort, ok, wait } from '../../runtime/index.ts';
+import { guardPort, ok, wait } from '../../runtime/index.ts';
 import type { Clock, Result } from '../../runtime/index.ts';
+import { createSimulation } from './simulator/simulation.ts';
 
 const TIMEOUT_MS = 5_000;
 

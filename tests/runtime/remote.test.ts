@@ -2,17 +2,18 @@
 
 import assert from 'node:assert/strict';
 
-import { createActorSystem, createRingLogger, createSimulation } from '../../runtime/index.ts';
+import { createActorSystem } from '../../runtime/index.ts';
 import type {
   Actor,
   ActorRef,
   ActorSystem,
   Address,
   RemoteResolver,
-  Simulation,
   SkeinError,
 } from '../../runtime/index.ts';
 import { at, createWorld, diarist } from './simulated-system.ts';
+import { createRingLogger } from './simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from './simulator/simulation.ts';
 
 interface Greeting {
   readonly type: 'greet';
@@ -36,7 +37,6 @@ const greeter: Actor<Greeting, undefined> = {
 function createPair() {
   const simulation = createSimulation(1);
   const systems = new Map<string, ActorSystem>();
-  const lost = new Map<string, () => void>();
   for (const name of ['here', 'there']) {
     const system = createSystem(simulation, name);
     const resolver: RemoteResolver = {
@@ -54,15 +54,11 @@ function createPair() {
         });
         return true;
       },
-      watch: (address, tell) => {
-        lost.set(address, tell);
-        return () => lost.delete(address);
-      },
     };
     system.connect(resolver);
     systems.set(name, system);
   }
-  return { simulation, here: systems.get('here')!, there: systems.get('there')!, lost };
+  return { simulation, here: systems.get('here')!, there: systems.get('there')! };
 }
 
 function createSystem(simulation: Simulation, name: string): ActorSystem {
@@ -95,7 +91,7 @@ describe('a ref to an actor on another peer', () => {
     const ref = at<string>(system, 'a', 'there');
     ref.tell('no mesh');
     let send = (): boolean => false;
-    system.connect({ send: () => send(), watch: () => () => undefined });
+    system.connect({ send: () => send() });
     ref.tell('no route');
     send = () => assert.fail('cannot encode');
     ref.tell('no encoding');
@@ -104,18 +100,7 @@ describe('a ref to an actor on another peer', () => {
       log.lines().find(({ level }) => level === 'error')?.fields['why'],
       'cannot encode',
     );
-    assert.throws(() => system.connect({ send, watch: () => () => undefined }), /already/);
-  });
-
-  it('tells its watcher when the other peer is lost', async () => {
-    const { simulation, here, lost } = createPair();
-    const diary: string[] = [];
-    const ref = at<Greeting>(here, 'greeter', 'there');
-    here.spawn('w', diarist('w', diary), undefined).tell((ctx) => ctx.watch(ref));
-    await simulation.run({ untilMs: 0 });
-    lost.get(ref.address)!();
-    await simulation.run({ untilMs: 1 });
-    assert.deepEqual(diary, ['w start', 'w terminated skein://there/greeter']);
+    assert.throws(() => system.connect({ send }), /already/);
   });
 
   it('fails the pending requests to a peer whose link is lost, and no others', async () => {
@@ -202,7 +187,6 @@ describe('delivery of messages from other peers', () => {
         place = (message as { readonly replyTo: ActorRef<number> }).replyTo.address;
         return true;
       },
-      watch: () => () => undefined,
     });
     let value: unknown;
     const keeper = at<{ readonly replyTo: ActorRef<number> }>(system, 'keeper', 'there');

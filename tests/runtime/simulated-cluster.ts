@@ -2,8 +2,6 @@
 
 import {
   createActorSystem,
-  createRingLogger,
-  createSimulation,
   formatAddress,
   pick,
   unreachable,
@@ -12,9 +10,10 @@ import {
   type ActorSystem,
   type Address,
   type Context,
-  type Simulation,
-  type SimulatedPeer,
 } from '../../runtime/index.ts';
+import { createRingLogger } from './simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from './simulator/simulation.ts';
+import type { SimulatedPeer } from './simulator/simulated-peer.ts';
 
 const names = ['a', 'b', 'c', 'd', 'e'];
 const lossRate = 0.1;
@@ -89,7 +88,6 @@ function start(simulation: Simulation, nodes: Map<string, Node>, seen: Seen, nam
       });
       return true;
     },
-    watch: () => () => undefined,
   });
   const pingers = names.map((other) =>
     system.ref<Message>(formatAddress({ peer: other, path: 'top/pinger' })),

@@ -3,19 +3,17 @@
 
 import {
   createActorSystem,
-  createRingLogger,
-  createSimulation,
   formatAddress,
   type Actor,
   type ActorRef,
   type ActorSystem,
   type Context,
-  type RingLogger,
   type Signal,
-  type SimulatedPeer,
-  type Simulation,
   type Spawn,
 } from '../../runtime/index.ts';
+import { createRingLogger, type RingLogger } from './simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from './simulator/simulation.ts';
+import type { SimulatedPeer } from './simulator/simulated-peer.ts';
 
 export interface World {
   readonly simulation: Simulation;
@@ -70,7 +68,6 @@ export function diarist(name: string, diary: string[]): Actor<Act | string, stri
 }
 
 function describe(signal: Signal): string {
-  if (signal.type === 'terminated') return `terminated ${signal.address.split('#')[0]}`;
   const suffix = signal.error === undefined ? '' : ` (${signal.error.message})`;
   return `child-stopped ${signal.name}${suffix}`;
 }

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 
 import * as fc from 'fast-check';
 
-import { createSimulation, type Simulation } from '../../runtime/index.ts';
-import { createSimulatedClock } from '../../runtime/simulated-clock.ts';
-import { createEventQueue } from '../../runtime/simulated-events.ts';
+import { createSimulatedClock } from './simulator/simulated-clock.ts';
+import { createEventQueue } from './simulator/simulated-events.ts';
 import { runCluster } from './simulated-cluster.ts';
+import { createSimulation, type Simulation } from './simulator/simulation.ts';
 
 describe('a simulation', () => {
   it('has one trace per seed, over losses, timers, promises, crashes and restarts', async () => {

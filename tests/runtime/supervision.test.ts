@@ -190,7 +190,6 @@ describe('an actor that throws', () => {
         1_000,
         () => 'answer',
       );
-      ctx.watch(answerer);
     });
     // The failure waits in the mailbox before all that the first message arranged.
     ref.tell(fall('oh'));

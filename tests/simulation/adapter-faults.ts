@@ -4,7 +4,8 @@
 
 import type { PeerPorts } from '../../actors/peer/peer-ports.ts';
 import { failed, isResult, pick, SkeinError } from '../../runtime/index.ts';
-import type { Logger, SeededRandom, SimulatedPeer } from '../../runtime/index.ts';
+import type { Logger, SeededRandom } from '../../runtime/index.ts';
+import type { SimulatedPeer } from '../runtime/simulator/simulated-peer.ts';
 
 /** Part of the message of every injected error. */
 export const INJECTED = 'injected fault';

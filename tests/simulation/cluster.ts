@@ -12,9 +12,7 @@ import { federationResources } from '../../actors/peer/host/federation-resources
 import type { PeerTimeouts } from '../../actors/peer/peer-options.ts';
 import type { PeerPorts } from '../../actors/peer/peer-ports.ts';
 import {
-  createRingLogger,
   createSeededRandom,
-  createSimulation,
   failed,
   ok,
   SkeinError,
@@ -23,9 +21,6 @@ import {
   type Logger,
   type LogLevel,
   type Result,
-  type RingLogger,
-  type SimulatedPeer,
-  type Simulation,
 } from '../../runtime/index.ts';
 import type { ContainerDriver } from '../../actors/node/containers/driver/container-driver.ts';
 import { createAdapterFaults, type AdapterFaults } from './adapter-faults.ts';
@@ -37,6 +32,9 @@ import { createSimulatedGuests } from './simulated-remote-zones.ts';
 import { createSimulatedNetwork, type SimulatedNetwork } from './simulated-network.ts';
 import { createSimulatedSigner } from './simulated-signer.ts';
 import type { SimulatedStorage } from './simulated-storage.ts';
+import { createRingLogger, type RingLogger } from '../runtime/simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from '../runtime/simulator/simulation.ts';
+import type { SimulatedPeer } from '../runtime/simulator/simulated-peer.ts';
 
 /** The size of the log ring buffer, whose tail is printed when a seed fails. */
 const ringLines = 4_000;

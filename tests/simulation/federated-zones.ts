@@ -3,9 +3,9 @@
 import { ok } from 'node:assert/strict';
 import { charterKey, ownZoneKey, type Charter } from '../../actors/objects/federation/charter.ts';
 import { formatBehalf } from '../../actors/objects/store/write-origin.ts';
-import { createSimulation } from '../../runtime/index.ts';
 import { createCluster, type Cluster, type ClusterOptions, type World } from './cluster.ts';
 import { createSimulatedNetwork } from './simulated-network.ts';
+import { createSimulation } from '../runtime/simulator/simulation.ts';
 
 export interface TiedZones {
   readonly world: Omit<World, 'network'>;

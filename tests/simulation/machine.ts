@@ -1,5 +1,6 @@
 // A simulated machine: the disk, containers, ports and address book that outlive its peer process.
 
+import { createMemoryAddressBook } from '../mesh/memory-address-book.ts';
 import type { ContainerDriver } from '../../actors/node/containers/driver/container-driver.ts';
 import type { Prober } from '../../actors/node/containers/pod/prober.ts';
 import type {
@@ -7,7 +8,7 @@ import type {
   ReadMachineState,
 } from '../../actors/objects/containers/machine-state.ts';
 import type { ProxyListener } from '../../actors/node/routing/proxy-listener.ts';
-import { createMemoryAddressBook, type AddressBook } from '../../mesh/index.ts';
+import { type AddressBook } from '../../mesh/index.ts';
 import { failed, ok, SkeinError, type Clock, type SeededRandom } from '../../runtime/index.ts';
 import {
   createSimulatedContainerHost,

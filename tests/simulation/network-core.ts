@@ -1,8 +1,9 @@
 // The interfaces between the simulated network and its transports.
 
 import type { Duplex } from 'node:stream';
-import type { SimulatedPeer, Simulation } from '../../runtime/index.ts';
 import type { Lane, PeerId, Transport } from '../../mesh/index.ts';
+import type { SimulatedPeer } from '../runtime/simulator/simulated-peer.ts';
+import type { Simulation } from '../runtime/simulator/simulation.ts';
 
 export interface NetworkCounters {
   frames: number;

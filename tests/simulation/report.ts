@@ -1,7 +1,7 @@
 // Formats the report of a run, for people and for failing tests.
 
-import type { LogLine } from '../../runtime/index.ts';
 import type { Report } from './scenario.ts';
+import type { LogLine } from '../runtime/simulator/ring-logger.ts';
 
 /** The one line that runs this again. */
 export const commandOf = ({

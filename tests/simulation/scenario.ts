@@ -2,7 +2,7 @@
 //
 //   boot --> storm and load --> heal --> converge --> quiet --> verdict
 
-import { shuffled, type LogLine } from '../../runtime/index.ts';
+import { shuffled } from '../../runtime/index.ts';
 import { leaseKeys } from '../../actors/kinds/pod/single-writer.ts';
 import { CHANGE_TIMEOUT_MS } from '../../actors/peer/port-timeouts.ts';
 import { call, type ApiAnswer, type ApiCall } from './api-client.ts';
@@ -34,6 +34,7 @@ import {
 import { judgeWatcher, startWatcher, type ApiWatcher } from './watching.ts';
 import { labelOf, startWorkload, type Workload } from './workload.ts';
 import { DUTY_PREFIX } from '../../actors/zone/duties/duty.ts';
+import type { LogLine } from '../runtime/simulator/ring-logger.ts';
 
 /** How long a new or healed zone may hand duties over: a minute of stability, and then one duty every two seconds. */
 export const SPREADING_MS = 240_000;

@@ -1,9 +1,10 @@
 // The network of a simulation: a Transport per peer over one seeded world that delays, drops and partitions.
 
-import type { SimulatedPeer, Simulation } from '../../runtime/index.ts';
 import type { PeerId, Transport } from '../../mesh/index.ts';
 import type { NetworkCore, NetworkCounters, SimulatedTransport } from './network-core.ts';
 import { createSimulatedTransport } from './simulated-transport.ts';
+import type { SimulatedPeer } from '../runtime/simulator/simulated-peer.ts';
+import type { Simulation } from '../runtime/simulator/simulation.ts';
 
 /** How one direction between two peers behaves. */
 export interface PathConditions {

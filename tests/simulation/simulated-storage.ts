@@ -3,7 +3,8 @@
 import type { CsiDriver, CsiDrivers } from '../../actors/node/storage/csi/csi-driver.ts';
 import type { AttachmentRecord } from '../../actors/node/containers/volumes/attached-volumes.ts';
 import type { PodPorts } from '../../actors/peer/peer-ports.ts';
-import { ok, type SimulatedPeer } from '../../runtime/index.ts';
+import { ok } from '../../runtime/index.ts';
+import type { SimulatedPeer } from '../runtime/simulator/simulated-peer.ts';
 
 export const SIMULATED_DRIVER = 'simulated.skein.dev';
 const TELL_MS = 1_000;

@@ -1,11 +1,12 @@
 // One peer's Transport in a simulation: links with redial, ordered lanes, hints and byte streams.
 
 import type { Duplex } from 'node:stream';
-import { assert, type Timer, type SimulatedPeer } from '../../runtime/index.ts';
+import { assert, type Timer } from '../../runtime/index.ts';
 import { DATAGRAM_LIMIT_BYTES } from '../../mesh/index.ts';
 import type { Lane, LinkReport, PeerId, TransportHandlers } from '../../mesh/index.ts';
 import type { NetworkCore, SimulatedTransport } from './network-core.ts';
 import { openSimulatedStream } from './simulated-stream.ts';
+import type { SimulatedPeer } from '../runtime/simulator/simulated-peer.ts';
 
 /** A dial that fails is tried again after this, doubling up to the longest. */
 const REDIAL_FIRST_MS = 100;

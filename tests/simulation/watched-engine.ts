@@ -2,7 +2,7 @@
 // resumes.
 
 import type { ContainerDriver } from '../../actors/node/containers/driver/container-driver.ts';
-import type { SimulatedPeer } from '../../runtime/index.ts';
+import type { SimulatedPeer } from '../runtime/simulator/simulated-peer.ts';
 
 export interface EngineWatch {
   readonly host: SimulatedPeer;

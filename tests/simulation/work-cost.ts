@@ -1,8 +1,8 @@
 // Makes work take virtual time, so that a simulated peer can stall itself: a turn costs what it parses and serialises.
 
-import { createSimulation } from '../../runtime/index.ts';
 import type { World } from './cluster.ts';
 import { createSimulatedNetwork } from './simulated-network.ts';
+import { createSimulation } from '../runtime/simulator/simulation.ts';
 
 /** About what a frame or a message to an actor takes. */
 const TURN_MS = 0.02;

@@ -72,9 +72,7 @@ function bound<S extends PolicySpec>(
     conditions: compileConditions(spec.matchConditions, hasParams),
     compiled: (text, results) => {
       const key = `${results.join()} ${text}`;
-      const found = known.get(key) ?? compileAdmission(text, whole, results);
-      known.set(key, found);
-      return found;
+      return known.getOrInsertComputed(key, () => compileAdmission(text, whole, results));
     },
   };
 }

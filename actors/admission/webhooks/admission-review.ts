@@ -3,15 +3,12 @@
 import type { ServedKind } from '../../kinds/served-kinds.ts';
 import { describeRequest, type AdmissionRequest, type Refusal } from '../admission-request.ts';
 import { shown } from '../presented-object.ts';
-import { withInt64Bounds } from '../../../runtime/index.ts';
+import { isObject, parseJson, withInt64Bounds } from '../../../runtime/index.ts';
 
 const GROUP = 'admission.k8s.io';
 const KIND = 'AdmissionReview';
 
 type Json = Readonly<Record<string, unknown>>;
-const isJson = (value: unknown): value is Json =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 /** Drops fields that are empty strings, as Go's `omitempty` does. */
 const withoutEmpty = (fields: Json): Json =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ''));
@@ -55,14 +52,10 @@ export interface Expected {
 
 /** Throws an error that says what is wrong with the response. */
 export function readReview(body: string, { version, uid, mayPatch }: Expected): WebhookResponse {
-  let review: unknown;
-  try {
-    review = JSON.parse(body);
-  } catch {
-    throw new Error('it is not JSON');
-  }
-  const response = isJson(review) ? review['response'] : undefined;
-  if (!isJson(review) || !isJson(response)) throw new Error('webhook response was absent');
+  const review = parseJson(body);
+  if (review === undefined) throw new Error('it is not JSON');
+  const response = isObject(review) ? review['response'] : undefined;
+  if (!isObject(review) || !isObject(response)) throw new Error('webhook response was absent');
   if (version === 'v1') checkIdentity(review, response, uid);
   const { patch = '', patchType } = response;
   if (!mayPatch && patch !== '') {
@@ -74,9 +67,9 @@ export function readReview(body: string, { version, uid, mayPatch }: Expected): 
   return {
     isAllowed: response['allowed'] === true,
     patch: patch === '' ? undefined : readPatch(patch, patchType, version),
-    result: isJson(response['status']) ? response['status'] : {},
+    result: isObject(response['status']) ? response['status'] : {},
     warnings: texts(response['warnings']),
-    annotations: isJson(response['auditAnnotations'])
+    annotations: isObject(response['auditAnnotations'])
       ? (response['auditAnnotations'] as Record<string, string>)
       : {},
   };
@@ -120,6 +113,6 @@ export function refusalOf(name: string, result: Json): Refusal {
     code: typeof code === 'number' && code >= 400 && code < 600 ? code : 400,
     reason: String(reason),
     message: why === '' ? `${by} without explanation` : `${by}: ${String(why)}`,
-    ...(isJson(details) && { details }),
+    ...(isObject(details) && { details }),
   };
 }

@@ -81,8 +81,7 @@ export function createWebhookClient(askService: CallService, askUrl: CallUrl): C
 
   return async (request) => {
     const { id } = request;
-    const line = lines.get(id) ?? { asked: 0, waiting: [] };
-    lines.set(id, line);
+    const line = lines.getOrInsertComputed(id, () => ({ asked: 0, waiting: [] }));
     if (line.waiting.length >= WAITING_LIMIT) {
       return failed(
         new SkeinError(

@@ -1,6 +1,6 @@
 // Parses the discovery responses of an extension API server. Pure.
 
-import { isObject } from '../../../runtime/index.ts';
+import { isObject, parseJson } from '../../../runtime/index.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import type { ServedResource, ServedSubresource } from '../discovery/catalog.ts';
 
@@ -23,7 +23,7 @@ export function offeredResources(
   group: string,
   version: string,
 ): readonly ServedResource[] | undefined {
-  const list = parsed(body);
+  const list = parseJson(body);
   if (!isObject(list) || !Array.isArray(list['resources'])) return undefined;
   const rows = list['resources'].filter(isObject).slice(0, RESOURCES_LIMIT);
   const subresourcesOf = (plural: string): readonly ServedSubresource[] =>
@@ -63,17 +63,9 @@ export function offeredResources(
 
 /** The URL of a document in the response to GET /openapi/v3. The URL never points to a different server. */
 export function offeredDocument(body: string, group: string, version: string): string | undefined {
-  const index = parsed(body);
+  const index = parseJson(body);
   const paths = isObject(index) ? index['paths'] : undefined;
   const entry = isObject(paths) ? paths[`apis/${group}/${version}`] : undefined;
   const url = isObject(entry) ? textIn(entry, 'serverRelativeURL') : '';
   return url.startsWith(`/openapi/v3/apis/${group}/${version}`) ? url : undefined;
-}
-
-function parsed(body: string): unknown {
-  try {
-    return JSON.parse(body);
-  } catch {
-    return undefined;
-  }
 }

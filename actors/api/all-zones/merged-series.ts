@@ -1,6 +1,6 @@
 // The series of several zones as one source for PromQL. Each series gains the label `zone`.
 
-import { pack, unpack } from '../../../runtime/index.ts';
+import { orUndefined, pack, unpack } from '../../../runtime/index.ts';
 import { labelsKey, withLabel, type Labels } from '../../promql/labels.ts';
 import { SERIES_LIMIT, stepCount, VALUES_LIMIT } from '../../promql/leaf.ts';
 import type { Fold, LeafQuery, LeafSeries, LeafSource } from '../../promql/leaf.ts';
@@ -40,11 +40,7 @@ const fits = ({ leaf, steps }: LeafQuery, { values, times }: LeafSeries): boolea
   values.length === (leaf.apply === 'samples' ? times?.length : stepCount(steps));
 
 function decoded(bytes: Buffer | undefined) {
-  try {
-    return zoneSeries.safeParse(bytes && unpack(bytes)).data;
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => zoneSeries.safeParse(bytes && unpack(bytes)).data);
 }
 
 function requireLimits(series: number, values: number): void {

@@ -1,5 +1,6 @@
 // The route of a request and the right that it uses, for the steps that come before this zone's API. Pure.
 
+import { orUndefined } from '../../../runtime/index.ts';
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 import { attributesOf, type Attributes } from '../authorization/attributes.ts';
 import { isPrometheusPath } from '../prometheus/prometheus-path.ts';
@@ -14,11 +15,7 @@ export const isLogSearch = (route: Route): boolean =>
 
 /** The route, unless it is invalid; this zone's API reports that. */
 export function validRoute({ method, path, query }: ApiRequest): Route | undefined {
-  try {
-    return parseRoute(method, path, query);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => parseRoute(method, path, query));
 }
 
 /** The right that a request uses. Anybody may query logs and metrics, and gets what these rights allow. */

@@ -2,7 +2,7 @@
 
 import { duplexPair, type Duplex, type Readable } from 'node:stream';
 import type { FederationLinks } from '../../../mesh/index.ts';
-import { isObject, type Clock } from '../../../runtime/index.ts';
+import { isObject, parseJson, type Clock } from '../../../runtime/index.ts';
 import { authorizationOf } from '../authentication.ts';
 import { tenantOf } from '../flow/tenant.ts';
 import type { ApiRequest, User } from '../request/api-request.ts';
@@ -67,12 +67,8 @@ const absent = (zone: string, problem: 'unreachable'): ZoneAnswer => ({
 
 /** Undefined for text that is not a JSON object. */
 export function parseObject(text: string): JsonObject | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(text);
+  return isObject(value) ? value : undefined;
 }
 
 /** A text that a zone has sent; empty if the value is something else. */

@@ -37,7 +37,7 @@ export interface Occurrence {
 /** Audit timestamps have microseconds. The clock has only milliseconds, so the last three digits are zeros. */
 const microtime = (ms: number): string => new Date(ms).toISOString().replace('Z', '000Z');
 
-const userInfo = ({ name, uid, groups, extra }: User) => ({
+export const userInfo = ({ name, uid, groups, extra }: User) => ({
   username: name,
   ...(uid === undefined ? {} : { uid }),
   groups,

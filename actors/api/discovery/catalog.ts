@@ -164,11 +164,7 @@ export const customGroups = (resources: readonly ServedResource[]): readonly Gro
   );
 
 function grouped(resources: readonly ServedResource[]): GroupVersion[] {
-  const groups = new Map<string, ServedResource[]>();
-  for (const resource of resources) {
-    const key = `${resource.group}/${resource.version}`;
-    groups.set(key, [...(groups.get(key) ?? []), resource]);
-  }
+  const groups = Map.groupBy(resources, (resource) => `${resource.group}/${resource.version}`);
   return [...groups.values()].map(([first, ...rest]) => ({
     group: first!.group,
     version: first!.version,

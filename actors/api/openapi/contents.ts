@@ -1,10 +1,11 @@
 // Collects the paths of one OpenAPI document, and every definition that they refer to.
 
+import type { GroupVersionKind } from '../../admission/admission-request.ts';
 import type { Pace } from '../../../runtime/index.ts';
 import type { GroupVersion } from '../discovery/catalog.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { customSchema } from './custom-schemas.ts';
-import { definitionOf, publishedName, type GroupVersionKind } from './definition-names.ts';
+import { definitionOf, publishedName } from './definition-names.ts';
 import { pathsOf, type Path } from './operations.ts';
 import type { Dialect } from './schemas.ts';
 import { definitionSchema, listSchema, referencesOf, SCALAR_SCHEMAS } from './schemas.ts';

@@ -1,8 +1,8 @@
 // The OpenAPI schemas of custom kinds: with the fields that all objects have, and for v2 without unsupported keywords.
 
+import type { GroupVersionKind } from '../../admission/admission-request.ts';
 import { isResource, type WrittenSchema } from '../../kinds/custom/structural-schema.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import type { GroupVersionKind } from './definition-names.ts';
 import { METADATA, METADATA_FIELD, referenceTo, type Dialect } from './schemas.ts';
 
 /** Clients match on some of the words. */

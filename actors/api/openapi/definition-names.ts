@@ -1,12 +1,7 @@
 // The names of OpenAPI definitions: `apps.v1.Deployment` internally, `io.k8s.api.apps.v1.Deployment` when published.
 
+import type { GroupVersionKind } from '../../admission/admission-request.ts';
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
-
-export interface GroupVersionKind {
-  readonly group: string;
-  readonly version: string;
-  readonly kind: string;
-}
 
 /** Scalar types that Kubernetes publishes as definitions of their own. */
 const SCALAR_NAMES: Readonly<Record<string, string>> = {

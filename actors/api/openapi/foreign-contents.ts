@@ -1,6 +1,6 @@
 // Extracts one group and version from the OpenAPI v2 document of an extension API server. Pure.
 
-import { isObject } from '../../../runtime/index.ts';
+import { isObject, parseJson } from '../../../runtime/index.ts';
 import type { JsonObject } from '../request/json-object.ts';
 
 export interface ForeignPart {
@@ -49,12 +49,7 @@ export function foreignContents(
   group: string,
   version: string,
 ): ForeignContents | undefined {
-  let document: unknown;
-  try {
-    document = JSON.parse(text);
-  } catch {
-    return undefined;
-  }
+  const document = parseJson(text);
   if (!isObject(document)) return undefined;
   const all = objectIn(document, 'definitions');
   const shared = objectIn(document, 'parameters');

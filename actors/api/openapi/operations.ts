@@ -1,10 +1,11 @@
 // The paths and operations of a resource, independent of the OpenAPI version.
 
+import type { GroupVersionKind } from '../../admission/admission-request.ts';
 import type { ServedResource, ServedSubresource } from '../discovery/catalog.ts';
 import { schemaFields } from '../../kinds/schema/schema.ts';
 import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 import { patchTypesFor } from '../patch/apply-patch.ts';
-import { definitionOf, type GroupVersionKind } from './definition-names.ts';
+import { definitionOf } from './definition-names.ts';
 import { parametersOf, pathParameter, streamParametersOf, type Parameter } from './parameters.ts';
 
 type Method = 'get' | 'put' | 'post' | 'delete' | 'patch';

@@ -1,8 +1,9 @@
 // Writes definitions as JSON schemas, for OpenAPI v2 and v3.
 
+import type { GroupVersionKind } from '../../admission/admission-request.ts';
 import { schemaFields, type SchemaField } from '../../kinds/schema/schema.ts';
 import type { JsonObject } from '../request/json-object.ts';
-import { publishedName, type GroupVersionKind } from './definition-names.ts';
+import { publishedName } from './definition-names.ts';
 import { descriptionsOf } from './descriptions.ts';
 
 export type Dialect = 'v2' | 'v3';

@@ -25,15 +25,13 @@ export function patchSchemaOf(definition: string): PatchSchema | undefined {
 }
 
 function patchSchemaOfField(field: SchemaField): PatchSchema {
-  const known = ofFields.get(field);
-  if (known !== undefined) return known;
-  const inner = (): PatchSchema | undefined => patchSchemaOf(field.type);
-  const schema: PatchSchema = {
-    field: field.shape === 'map' ? inner : (name) => inner()?.field(name),
-    items: inner,
-    strategies: field.patchStrategies,
-    ...(field.mergeKey === undefined ? {} : { mergeKey: field.mergeKey }),
-  };
-  ofFields.set(field, schema);
-  return schema;
+  return ofFields.getOrInsertComputed(field, () => {
+    const inner = (): PatchSchema | undefined => patchSchemaOf(field.type);
+    return {
+      field: field.shape === 'map' ? inner : (name) => inner()?.field(name),
+      items: inner,
+      strategies: field.patchStrategies,
+      ...(field.mergeKey === undefined ? {} : { mergeKey: field.mergeKey }),
+    };
+  });
 }

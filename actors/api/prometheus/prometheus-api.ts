@@ -75,8 +75,7 @@ async function limited(
   { source, options: { clock, series = source }, charged }: Asked,
   run: (budget: QueryBudget) => Promise<Iterator<Uint8Array>>,
 ): Promise<ApiResponse> {
-  const takeSlot = slotsOf.get(series) ?? createQuerySlots({ ...SLOTS, clock });
-  slotsOf.set(series, takeSlot);
+  const takeSlot = slotsOf.getOrInsertComputed(series, () => createQuerySlots({ ...SLOTS, clock }));
   const slot = await takeSlot(charged);
   if (!slot.ok) throw new OverloadError(slot.error.message);
   const budget = source.openBudget(EVALUATION_WORK_LIMIT, charged);

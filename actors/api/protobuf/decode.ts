@@ -3,7 +3,7 @@
 //   "k8s\0" Unknown { typeMeta { apiVersion kind }  raw: the object's own message  contentEncoding  contentType }
 
 import { Reader } from 'protobufjs/minimal.js';
-import { setOwnField } from '../../../runtime/index.ts';
+import { bufferOf, setOwnField } from '../../../runtime/index.ts';
 import { badRequest, StatusError } from '../status.ts';
 import { checkJsonText, tooManyValues, type Shape } from '../request/body-shape.ts';
 import type { JsonObject } from '../request/json-object.ts';
@@ -41,7 +41,7 @@ function createCounter(limits: Shape | undefined): Counter {
 
 /** Decodes a protobuf body, with its apiVersion and kind. Throws 400, or 413 beyond the limits. */
 export function decodeProtobuf(body: Uint8Array, limits?: Shape): JsonObject {
-  const bytes = Buffer.from(body.buffer, body.byteOffset, body.byteLength);
+  const bytes = bufferOf(body);
   if (!bytes.subarray(0, MAGIC.length).equals(MAGIC)) {
     throw badRequest(
       `provided data does not appear to be a protobuf message, expected prefix [${[...MAGIC].join(' ')}]`,

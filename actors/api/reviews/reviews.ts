@@ -1,5 +1,6 @@
 // Answers a review: returns the posted object with its status filled in.
 
+import { userInfo } from '../audit/audit-event.ts';
 import type { TokenReview } from '../authentication.ts';
 import type { Authorization } from '../authorization/authorizer.ts';
 import { requireAccepted } from '../request/accept.ts';
@@ -16,13 +17,6 @@ export interface Reviewing {
   readonly authorization: Authorization;
   readonly reviewToken: TokenReview;
 }
-
-const userInfo = ({ name, uid, groups, extra }: User): JsonObject => ({
-  username: name,
-  ...(uid === undefined ? {} : { uid }),
-  groups,
-  ...(extra === undefined ? {} : { extra }),
-});
 
 function reviewRules(spec: JsonObject, user: User, { rulesOf }: Authorization): JsonObject {
   const namespace = stringAt(spec, 'spec', 'namespace');

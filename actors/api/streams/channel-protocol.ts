@@ -1,6 +1,6 @@
 // The channel protocols of exec and attach over a WebSocket: each message's first byte names its stream.
 
-import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../runtime/index.ts';
 
 /**
  * In order of preference. v5 adds a message that ends standard input, and only v4 and later report an exit code. In
@@ -53,7 +53,7 @@ export function unpacked(data: Buffer, protocol: ChannelProtocol): Buffer {
 export const frame = (channel: number, bytes: Uint8Array | string): Buffer =>
   Buffer.concat([Buffer.of(channel), Buffer.from(bytes)]);
 
-const refuse = (why: string): Result<never> => failed(new SkeinError('invalid', why));
+const refuse = (why: string): Result<never> => failedWith('invalid', why);
 
 /** Parses the size of a terminal. */
 export function parseResize(bytes: Buffer): Result<ClientFrame & { readonly type: 'resize' }> {

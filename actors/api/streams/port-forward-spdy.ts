@@ -27,18 +27,15 @@ export async function forwardPortsSpdy(
 ): Promise<string | undefined> {
   const pairs = new Map<string, Pair>();
 
-  const pairOf = (id: string, port: number): Pair => {
-    const found = pairs.get(id);
-    if (found !== undefined) return found;
-    const streams = new Map<string, Duplex>();
-    const late = clock.setTimer(PAIR_TIMEOUT_MS, () => {
-      pairs.delete(id);
-      for (const stream of streams.values()) stream.destroy();
+  const pairOf = (id: string, port: number): Pair =>
+    pairs.getOrInsertComputed(id, () => {
+      const streams = new Map<string, Duplex>();
+      const late = clock.setTimer(PAIR_TIMEOUT_MS, () => {
+        pairs.delete(id);
+        for (const stream of streams.values()) stream.destroy();
+      });
+      return { port, streams, late };
     });
-    const pair = { port, streams, late };
-    pairs.set(id, pair);
-    return pair;
-  };
   const take = (headers: SpdyHeaders, stream: Duplex): void => {
     const type = headers.get('streamtype') ?? '';
     const id = headers.get('requestid') ?? '';

@@ -79,9 +79,7 @@ export class Unification {
     const own = new Map<string, ValueType>();
     const renamed = (type: ValueType): ValueType => {
       if (type.kind !== 'parameter') return withParts(type, renamed);
-      const known = own.get(type.name) ?? this.fresh();
-      own.set(type.name, known);
-      return known;
+      return own.getOrInsertComputed(type.name, () => this.fresh());
     };
     return types.map(renamed);
   }

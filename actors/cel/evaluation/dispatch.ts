@@ -81,12 +81,10 @@ interface Choice {
 const choices = new WeakMap<Overload, Choice>();
 
 function choiceOf(overload: Overload): Choice {
-  const known = choices.get(overload);
-  if (known !== undefined) return known;
-  const { parameters, run, isSpending, cost } = overload;
-  const choice = { tests: parameters.map(testOf), run: run as Choice['run'], isSpending, cost };
-  choices.set(overload, choice);
-  return choice;
+  return choices.getOrInsertComputed(overload, () => {
+    const { parameters, run, isSpending, cost } = overload;
+    return { tests: parameters.map(testOf), run: run as Choice['run'], isSpending, cost };
+  });
 }
 
 const fits = (test: Test | undefined, value: Value): boolean => test === undefined || test(value);

@@ -1,7 +1,7 @@
 // CustomResourceDefinition: defines a custom kind. The handling of its objects is in kinds/custom/.
 
 import type { CustomResourceDefinition } from 'kubernetes-types/apiextensions/v1.d.ts';
-import { column, nameColumn } from '../columns.ts';
+import { createdAtColumn, nameColumn } from '../columns.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { definitionErrors } from './definition-validation.ts';
@@ -22,15 +22,7 @@ export const customResourceDefinitionKind: KindDefinition<'CustomResourceDefinit
   },
   schema: 'apiextensions.v1.CustomResourceDefinition',
   subresources: ['status'],
-  columns: [
-    nameColumn(),
-    column(
-      'Created At',
-      'When it was created.',
-      ({ metadata }) => metadata?.creationTimestamp ?? '',
-      'date',
-    ),
-  ],
+  columns: [nameColumn(), createdAtColumn()],
   selectableFields: {},
   strategy: {
     nameProblems: subdomainProblems,

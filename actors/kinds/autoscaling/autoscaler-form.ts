@@ -6,6 +6,7 @@ import type {
   HorizontalPodAutoscalerStatus,
   MetricSpec,
 } from 'kubernetes-types/autoscaling/v2.d.ts';
+import { orUndefined } from '../../../runtime/index.ts';
 import type { OtherForm } from '../kind-definition.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -104,11 +105,7 @@ function withoutNotes(metadata: NonNullable<HorizontalPodAutoscaler['metadata']>
 
 /** The parsed value of an annotation; undefined when there is none, or when it is not JSON. */
 function valueIn(text: string | undefined): unknown {
-  try {
-    return text === undefined ? undefined : (JSON.parse(text) as unknown);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => (text === undefined ? undefined : (JSON.parse(text) as unknown)));
 }
 
 function listIn(text: string | undefined): readonly unknown[] {

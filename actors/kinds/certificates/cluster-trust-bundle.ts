@@ -78,8 +78,7 @@ function validateAnchors(text: string, path: string): Errors {
     const certificate = certificateIn(block);
     if (typeof certificate === 'string') return refusal(`entry ${i} ${certificate}`);
     if (!certificate.ca) return refusal(`entry ${i} does not have the CA bit set`);
-    const first = firsts.get(block.body) ?? i;
-    firsts.set(block.body, first);
+    const first = firsts.getOrInsert(block.body, i);
     return first === i ? [] : refusal(`duplicate trust anchor (indices [${first} ${i}])`);
   });
 }

@@ -1,6 +1,7 @@
 // Extracts the public key of a pod's certificate request, if its type is allowed and the request is signed with it.
 
 import { createPublicKey, verify, type KeyObject } from 'node:crypto';
+import { orUndefined } from '../../../runtime/index.ts';
 import { requestParts, type RequestParts } from './request-shape.ts';
 
 const CURVES = ['prime256v1', 'secp384r1', 'secp521r1'];
@@ -18,11 +19,7 @@ export function requestedKey(request: string): KeyObject | string {
 }
 
 function keyOf({ key }: RequestParts): KeyObject | undefined {
-  try {
-    return createPublicKey({ key: Buffer.from(key), format: 'der', type: 'spki' });
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => createPublicKey({ key: Buffer.from(key), format: 'der', type: 'spki' }));
 }
 
 function kindProblem({ asymmetricKeyType, asymmetricKeyDetails }: KeyObject): string | undefined {

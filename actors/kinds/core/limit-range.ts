@@ -3,7 +3,7 @@
 import type { LimitRangeItem } from 'kubernetes-types/core/v1.d.ts';
 import type { KindDefinition } from '../kind-definition.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
-import { column, nameColumn } from '../columns.ts';
+import { createdAtColumn, nameColumn } from '../columns.ts';
 import { validateLimitRange } from './limit-range-validation.ts';
 
 export const limitRangeKind: KindDefinition<'LimitRange'> = {
@@ -19,15 +19,7 @@ export const limitRangeKind: KindDefinition<'LimitRange'> = {
   },
   schema: 'core.v1.LimitRange',
   subresources: [],
-  columns: [
-    nameColumn(),
-    column(
-      'Created At',
-      'When it was created.',
-      ({ metadata }) => metadata?.creationTimestamp ?? '',
-      'date',
-    ),
-  ],
+  columns: [nameColumn(), createdAtColumn()],
   selectableFields: {},
   strategy: {
     nameProblems: subdomainProblems,

@@ -36,11 +36,7 @@ export function compileRule(
   schema: StructuralSchema,
   type: ValueType,
 ): CompiledRule {
-  const before = known.get(rule);
-  if (before !== undefined) return before;
-  const compiled = compile(rule, schema, type);
-  known.set(rule, compiled);
-  return compiled;
+  return known.getOrInsertComputed(rule, () => compile(rule, schema, type));
 }
 
 function compile(rule: ValidationRule, schema: StructuralSchema, type: ValueType): CompiledRule {

@@ -8,7 +8,7 @@ import { RBAC_GROUP } from './role.ts';
 
 type Errors = readonly FieldError[];
 
-interface Binding {
+export interface Binding {
   readonly roleRef: RoleRef;
   readonly subjects?: readonly Subject[] | undefined;
 }

@@ -1,16 +1,11 @@
 // RoleBinding and ClusterRoleBinding: give the rules of a role to users, in one namespace or everywhere.
 
-import type { RoleRef, Subject } from 'kubernetes-types/rbac/v1.d.ts';
+import type { Subject } from 'kubernetes-types/rbac/v1.d.ts';
 import type { Column, KindDefinition } from '../kind-definition.ts';
 import { pathSegmentProblems } from '../../values/name-rules.ts';
 import { ageColumn, column, nameColumn, wideColumn } from '../columns.ts';
-import { validateBinding, validateBindingUpdate } from './role-binding-validation.ts';
+import { validateBinding, validateBindingUpdate, type Binding } from './role-binding-validation.ts';
 import { RBAC_GROUP } from './role.ts';
-
-interface Binding {
-  readonly roleRef: RoleRef;
-  readonly subjects?: readonly Subject[] | undefined;
-}
 
 function setBindingDefaults({ roleRef, subjects }: Binding): void {
   if (roleRef !== undefined && (roleRef.apiGroup ?? '') === '') roleRef.apiGroup = RBAC_GROUP;

@@ -2,7 +2,7 @@
 
 import type { KindDefinition } from '../kind-definition.ts';
 import { pathSegmentProblems } from '../../values/name-rules.ts';
-import { column, nameColumn } from '../columns.ts';
+import { createdAtColumn, nameColumn } from '../columns.ts';
 import { validateAggregation, validateRules } from './role-validation.ts';
 
 export const RBAC_GROUP = 'rbac.authorization.k8s.io';
@@ -20,15 +20,7 @@ export const roleKind: KindDefinition<'Role'> = {
   },
   schema: 'rbac.v1.Role',
   subresources: [],
-  columns: [
-    nameColumn(),
-    column(
-      'Created At',
-      'When it was created.',
-      (role) => role.metadata?.creationTimestamp ?? '',
-      'date',
-    ),
-  ],
+  columns: [nameColumn(), createdAtColumn()],
   selectableFields: {},
   strategy: {
     nameProblems: pathSegmentProblems,
@@ -53,15 +45,7 @@ export const clusterRoleKind: KindDefinition<'ClusterRole'> = {
   },
   schema: 'rbac.v1.ClusterRole',
   subresources: [],
-  columns: [
-    nameColumn(),
-    column(
-      'Created At',
-      'When it was created.',
-      (role) => role.metadata?.creationTimestamp ?? '',
-      'date',
-    ),
-  ],
+  columns: [nameColumn(), createdAtColumn()],
   selectableFields: {},
   strategy: {
     nameProblems: pathSegmentProblems,

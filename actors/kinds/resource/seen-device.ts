@@ -47,9 +47,7 @@ function byDomain<T>(
   const domains = new Map<string, [string, Value][]>();
   for (const [given, field] of Object.entries(fields)) {
     const [domain, name] = domainAndName(given, driver);
-    const known = domains.get(domain) ?? [];
-    known.push([name, valueOf(field)]);
-    domains.set(domain, known);
+    domains.getOrInsert(domain, []).push([name, valueOf(field)]);
   }
   return new Domains(new Map([...domains].map(([name, known]) => [name, new Entries(known)])));
 }

@@ -1,6 +1,6 @@
 // Field selectors such as `status.phase!=Failed,spec.nodeName=n1`, on the fields that the kind table names.
 
-import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../runtime/index.ts';
 import type { FieldValue, NamedKind } from '../kind-definition.ts';
 import type { KindId, ObjectTypes } from '../kinds.ts';
 
@@ -93,4 +93,4 @@ function unescaped(text: string): string | undefined {
   return text.replaceAll(/\\(.)/gs, '$1');
 }
 
-const refused = (message: string): Result<never> => failed(new SkeinError('invalid', message));
+const refused = (message: string): Result<never> => failedWith('invalid', message);

@@ -2,6 +2,7 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { Secret } from 'kubernetes-types/core/v1.d.ts';
+import { orUndefined } from '../../../runtime/index.ts';
 import type { Warnings } from './deprecated-names.ts';
 
 const BLOCK = /-----BEGIN ([^\n-]*)-----\r?\n[\s\S]*?\r?\n-----END \1-----/g;
@@ -39,23 +40,15 @@ function missingKey(blocks: readonly Block[]): string {
   return `failed to find PEM block with type ending in "PRIVATE KEY" in key input after skipping PEM blocks of the following types: ${namesOf(blocks)}`;
 }
 
-function parsed<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
-}
-
 /** Undefined if certificate and key fit. */
 function pairProblem(certificates: readonly Block[], keys: readonly Block[]): string | undefined {
   const leaf = certificates.find(({ type }) => type === 'CERTIFICATE');
   if (leaf === undefined) return `tls: ${missingCertificate(certificates)}`;
   const keyBlock = keys.find(isKey);
   if (keyBlock === undefined) return `tls: ${missingKey(keys)}`;
-  const certificate = parsed(() => new X509Certificate(leaf.text));
+  const certificate = orUndefined(() => new X509Certificate(leaf.text));
   if (certificate === undefined) return 'x509: malformed certificate';
-  const key = parsed(() => createPrivateKey(keyBlock.text));
+  const key = orUndefined(() => createPrivateKey(keyBlock.text));
   if (key === undefined) return 'tls: failed to parse private key';
   if (certificate.publicKey.asymmetricKeyType !== key.asymmetricKeyType) {
     return 'tls: private key type does not match public key type';

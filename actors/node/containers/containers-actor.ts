@@ -130,7 +130,7 @@ export const containersActor: Actor<ContainersMessage, ContainersState, Containe
     return state;
   },
   signal: (state, signal, ctx) => {
-    if (signal.type === 'child-stopped' && signal.error !== undefined) {
+    if (signal.error !== undefined) {
       // The pod's actor failed because of a bug. The pod is taken over again, as after a restart of the peer.
       const uid = signal.name.slice(POD_PREFIX.length);
       ctx.log.error('a pod actor failed', { pod: uid, why: signal.error.message });

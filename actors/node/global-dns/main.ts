@@ -4,6 +4,7 @@
 // Each line of standard input replaces the data. The process ends with that input, because without the peer's probes
 // its answers would go stale, while a closed port sends resolvers to the other name servers at once.
 
+import { unwrap } from '../../../runtime/index.ts';
 import { jsonLines } from '../../objects/logs/json-lines.ts';
 import type { DnsQueryHandler } from '../routing/dns/dns-sockets.ts';
 import { createNodeDnsSockets } from '../routing/dns/node-dns-sockets.ts';
@@ -25,8 +26,7 @@ const handle: DnsQueryHandler = (query, isDatagram, client) =>
 
 async function serve(): Promise<void> {
   for (const address of addresses) {
-    const opened = await createNodeDnsSockets(Number(port)).listen(address, handle);
-    if (!opened.ok) throw opened.error;
+    unwrap(await createNodeDnsSockets(Number(port)).listen(address, handle));
   }
   if (process.getuid?.() === 0) {
     process.setgroups?.([]);

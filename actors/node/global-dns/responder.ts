@@ -76,8 +76,7 @@ function indexDomain(domain: DomainData, serial: number): DomainIndex {
       }),
     ),
   ];
-  const fixed = new Map<string, readonly Answer[]>();
-  for (const record of records) fixed.set(record.name, [...(fixed.get(record.name) ?? []), record]);
+  const fixed = Map.groupBy(records, (record) => record.name);
   const encoded = domain.pools.map(encodePool);
   const pools = new Map(hosts.map(([host, pool]) => [host, encoded[pool]]));
   const existing = new Set([name]);

@@ -6,7 +6,7 @@ import { connect } from 'node:net';
 import { release } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { createSingleFlight, runProgram } from '../../../runtime/index.ts';
+import { createSingleFlight, orUndefined, runProgram } from '../../../runtime/index.ts';
 import { unmountableTypes, VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
 import { deniedPorts } from '../../objects/routing/firewall-denials.ts';
 import {
@@ -174,11 +174,7 @@ async function measureSync(directory: string): Promise<number | undefined> {
 }
 
 const read = (path: string): string | undefined => {
-  try {
-    return readFileSync(path, 'latin1').trim();
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => readFileSync(path, 'latin1').trim());
 };
 
 function readSysctl(name: string): number | undefined {

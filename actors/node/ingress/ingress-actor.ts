@@ -238,8 +238,10 @@ function known(state: IngressState, backend: HttpBackend): readonly ProxyServer[
   const { servers, podPaths, store, proxy } = state;
   const isExternal = backend.externalHost !== undefined;
   const key = isExternal ? EXTERNAL : `${backend.namespace}/${backend.service}`;
-  const ofService = servers.get(key) ?? new Map<string, readonly ProxyServer[]>();
-  servers.set(key, ofService);
+  const ofService = servers.getOrInsertComputed(
+    key,
+    () => new Map<string, readonly ProxyServer[]>(),
+  );
   const id = JSON.stringify(backend);
   const found =
     ofService.get(id) ??

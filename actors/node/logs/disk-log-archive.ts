@@ -13,7 +13,7 @@ import {
 } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeFileAtomicSync, type Logger } from '../../../runtime/index.ts';
+import { orUndefined, writeFileAtomicSync, type Logger } from '../../../runtime/index.ts';
 import { criTime, formatCriLine } from '../../objects/logs/cri-log.ts';
 import { countInbox } from '../../objects/logs/inbox-space.ts';
 import { isLossNote, handOverTo, type LogInbox } from '../../objects/logs/log-inbox.ts';
@@ -230,9 +230,5 @@ const notedLosses = (inbox: string, sinceMs: number): number =>
 
 /** Undefined if there is no record yet, or it is damaged. */
 function recordAt(path: string): PodRecord | undefined {
-  try {
-    return podRecord.parse(JSON.parse(readFileSync(path, 'utf8')));
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => podRecord.parse(JSON.parse(readFileSync(path, 'utf8'))));
 }

@@ -1,9 +1,8 @@
 // Parses the parameters of a log search, as given to the API. Pure.
 
 import {
-  failed,
+  failedWith,
   ok,
-  SkeinError,
   type Result,
   parseDurationMs,
   PLAIN_DURATION,
@@ -51,7 +50,7 @@ const PARAMETERS = [
 /** Parameters that any API request may have. */
 const COMMON_PARAMETERS = ['timeout', 'pretty'];
 
-const refuse = (sentence: string): Result<never> => failed(new SkeinError('invalid', sentence));
+const refuse = (sentence: string): Result<never> => failedWith('invalid', sentence);
 
 /** `90s`, `2h`, `1h30m` before now, or a time in RFC 3339. */
 function readTime(name: string, text: string | null, nowMs: number): Result<number | undefined> {

@@ -117,9 +117,7 @@ export function createSeriesQuota(head: SeriesHead, limit = POD_SERIES_LIMIT): S
   const accounts = new Map<string, Account>();
   const accountOf = ({ labels }: SeriesTable): Account => {
     const namespace = labelValue(labels, 'namespace');
-    const account = accounts.get(namespace) ?? { weight: 0, dropped: 0, offered: [] };
-    accounts.set(namespace, account);
-    return account;
+    return accounts.getOrInsertComputed(namespace, () => ({ weight: 0, dropped: 0, offered: [] }));
   };
   for (const table of head.tables) if (!table.isOwn) accountOf(table).weight += table.weight;
   const weights = (): number[] => [...accounts.values()].map(({ weight }) => weight);

@@ -36,8 +36,7 @@ export function createBalancer(): Balancer {
         turns.set(key, turn + 1);
         return [...endpoints.slice(turn), ...endpoints.slice(0, turn)];
       }
-      const clients = stays.get(key) ?? new Map<string, AffinityEntry>();
-      stays.set(key, clients);
+      const clients = stays.getOrInsertComputed(key, () => new Map<string, AffinityEntry>());
       const last = clients.get(client);
       const known = last !== undefined && nowMs < last.untilMs ? last.identity : undefined;
       // A shorter affinity timeout means that the user wants clients to be rebalanced when it expires.

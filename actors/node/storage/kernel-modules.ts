@@ -2,7 +2,7 @@
 
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { release } from 'node:os';
-import type { Result } from '../../../runtime/index.ts';
+import { orUndefined, type Result } from '../../../runtime/index.ts';
 import { runSystemTool } from '../containers/volumes/disk/system-tool.ts';
 import { nextKernelRelease, type LostModule } from '../../objects/storage/next-kernel.ts';
 import { missingModuleRemedy } from '../../objects/storage/volume-packages.ts';
@@ -26,16 +26,7 @@ export async function modprobe(...args: readonly string[]): Promise<Result<strin
   return result;
 }
 
-/** Undefined for a file that cannot be read. */
-function attempt<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch {
-    return undefined;
-  }
-}
-
-const textOf = (path: string): string => attempt(() => readFileSync(path, 'latin1')) ?? '';
+const textOf = (path: string): string => orUndefined(() => readFileSync(path, 'latin1')) ?? '';
 
 export const moduleRemedyHere = (module: 'drbd' | 'btrfs'): string =>
   missingModuleRemedy(module, textOf(SYSTEM), release(), process.arch);
@@ -45,7 +36,10 @@ let lastIndex: { readonly stamp: string; readonly modules: readonly string[] } |
 
 function volumeModulesIn(directory: string): readonly string[] {
   const files = ['modules.dep', 'modules.builtin'].map((name) => `${directory}/${name}`);
-  const stamp = [directory, ...files.map((file) => attempt(() => statSync(file).mtimeMs))].join();
+  const stamp = [
+    directory,
+    ...files.map((file) => orUndefined(() => statSync(file).mtimeMs)),
+  ].join();
   if (lastIndex?.stamp !== stamp) {
     const index = files.map(textOf).join('\n');
     lastIndex = { stamp, modules: VOLUME_MODULES.filter((name) => index.includes(`/${name}.ko`)) };
@@ -61,7 +55,7 @@ export function lostModules(root = '', running = release()): readonly LostModule
     textOf(`${root}/boot/grub/${name}`) || textOf(`${root}/boot/grub2/${name}`);
   const next = nextKernelRelease({
     running,
-    installed: (attempt(() => readdirSync(`${root}/boot`)) ?? []).flatMap(
+    installed: (orUndefined(() => readdirSync(`${root}/boot`)) ?? []).flatMap(
       (name) => /^vmlinu[xz]-(\d.*)$/.exec(name)?.[1] ?? [],
     ),
     grubConfig: grub('grub.cfg'),

@@ -1,6 +1,6 @@
 // ConversionReview: builds the request to a conversion webhook and validates its response. Pure.
 
-import { failed, isObject, ok, SkeinError, withInt64Bounds } from '../../../runtime/index.ts';
+import { failedWith, isObject, ok, parseJson, withInt64Bounds } from '../../../runtime/index.ts';
 import type { Result } from '../../../runtime/index.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 
@@ -15,7 +15,7 @@ export interface ConversionRequest {
   readonly objects: readonly KubernetesObject[];
 }
 
-const wrong = (why: string): Result<never> => failed(new SkeinError('unavailable', why));
+const wrong = (why: string): Result<never> => failedWith('unavailable', why);
 
 /** The body of the request. */
 export function reviewOf(request: ConversionRequest): Result<string> {
@@ -40,12 +40,8 @@ export function readReview(
   { uid, apiVersion, objects }: ConversionRequest,
   body: string,
 ): Result<readonly KubernetesObject[]> {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(body);
-  } catch {
-    return wrong('the response is not JSON');
-  }
+  const parsed = parseJson(body);
+  if (parsed === undefined) return wrong('the response is not JSON');
   const response = isObject(parsed) ? parsed['response'] : undefined;
   if (!isObject(response)) return wrong('the ConversionReview has no response');
   if (response['uid'] !== uid) return wrong('the response has the uid of another request');

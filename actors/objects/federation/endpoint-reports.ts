@@ -135,12 +135,10 @@ export function groupOf(
 ): Omit<EndpointGroup, 'served'> {
   if (pod === undefined) return { id: 0, declared: [] };
   if (pod.metadata.namespace !== namespace) return { id: 1, isForeignPod: true, declared: [] };
-  const known = descriptions.get(pod);
-  if (known !== undefined) return known;
-  const description = describePod(pod);
-  const group = { ...description, id: hash32(canonicalJson(description)) };
-  descriptions.set(pod, group);
-  return group;
+  return descriptions.getOrInsertComputed(pod, () => {
+    const description = describePod(pod);
+    return { ...description, id: hash32(canonicalJson(description)) };
+  });
 }
 
 export const describeEndpoints = (

@@ -2,7 +2,7 @@
 
 import type { StoreView } from '../../../consensus/index.ts';
 import type { PublicEndpoint } from '../../../mesh/index.ts';
-import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../runtime/index.ts';
 import { subdomainProblems } from '../../values/name-rules.ts';
 import { charterOf, ownZone, spreadOf, type Charter } from '../federation/charter.ts';
 import { CLUSTER_DOMAIN } from '../routing/cluster-addresses.ts';
@@ -49,7 +49,7 @@ export function whyNotServed(
 
 export const normalDomain = (text: string): string => text.toLowerCase().replace(/\.$/, '');
 
-const invalid = (sentence: string): Result<never> => failed(new SkeinError('invalid', sentence));
+const invalid = (sentence: string): Result<never> => failedWith('invalid', sentence);
 
 function nameProblem(name: string, others: readonly DelegatedDomain[]): string | undefined {
   const isName =

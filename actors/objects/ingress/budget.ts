@@ -54,8 +54,11 @@ export function divideBudget(
     for (const expense of expenses) {
       const { owner, entries } = expense;
       const { namespace } = owner;
-      const used = usage.get(namespace) ?? { namespace, entries: 0, refused: 0 };
-      usage.set(namespace, used);
+      const used = usage.getOrInsertComputed(namespace, () => ({
+        namespace,
+        entries: 0,
+        refused: 0,
+      }));
       const share = Math.max(cap, inheritedUsage?.get(namespace) ?? 0);
       if (used.entries + entries <= share) {
         used.entries += entries;

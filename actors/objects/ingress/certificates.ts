@@ -15,9 +15,7 @@ const known = new WeakMap<object, Read>();
  * once.
  */
 export function pemOf(secret: Readonly<Pick<Secret, 'data'>>): Read {
-  const found = known.get(secret) ?? read(secret);
-  known.set(secret, found);
-  return found;
+  return known.getOrInsertComputed(secret, () => read(secret));
 }
 
 function read({ data = {} }: Readonly<Pick<Secret, 'data'>>): Read {

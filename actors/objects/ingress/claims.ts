@@ -93,9 +93,7 @@ export function createClaims({ inheritedUsage, tickets }: ClaimRecords): Claims 
     next,
     declare: (namespace, subject) => {
       const key = `${namespace} ${subject}`;
-      const claim = declared.get(key) ?? create(namespace, subject);
-      declared.set(key, claim);
-      return claim;
+      return declared.getOrInsertComputed(key, () => create(namespace, subject));
     },
   };
 }

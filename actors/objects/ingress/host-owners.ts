@@ -65,8 +65,10 @@ export function createHostOwners(claims: Claims, reservations: Reservations): Ho
   return {
     claim: (namespace, hostPort) => {
       const name = hostKey(hostPort);
-      const site = sites.get(name) ?? { first: namespace, claims: new Map<string, Claim>() };
-      sites.set(name, site);
+      const site = sites.getOrInsertComputed(name, () => ({
+        first: namespace,
+        claims: new Map<string, Claim>(),
+      }));
       if (site.claims.has(namespace)) return;
       const claim = claims.declare(namespace, name);
       site.claims.set(namespace, claim);

@@ -273,8 +273,7 @@ function boundProblems(problems: readonly RouteProblem[]): readonly RouteProblem
   const messagesByOwner = new Map<string, string[]>();
   return problems.flatMap((problem) => {
     const key = `${ownerKey(problem.owner)} ${problem.parent} ${problem.reason}`;
-    const messages = messagesByOwner.get(key) ?? [];
-    messagesByOwner.set(key, messages);
+    const messages = messagesByOwner.getOrInsert(key, []);
     if (messages.length === PROBLEMS_PER_REASON_LIMIT) return [];
     const message = problem.message.slice(0, MESSAGE_LIMIT);
     if (messages.includes(message)) return [];

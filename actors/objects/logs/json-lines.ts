@@ -1,6 +1,6 @@
 // Reads a stream of JSON Lines: one document per line.
 
-import { SkeinError } from '../../../runtime/index.ts';
+import { bufferOf, SkeinError } from '../../../runtime/index.ts';
 
 /** The maximum line length. Reading stops at a longer line. */
 const LINE_LIMIT_BYTES = 1024 * 1024;
@@ -11,7 +11,7 @@ export async function* jsonLines(stream: AsyncIterable<unknown>): AsyncGenerator
   let held: Buffer[] = [];
   let length = 0;
   for await (const received of stream as AsyncIterable<Uint8Array>) {
-    const chunk = Buffer.from(received.buffer, received.byteOffset, received.byteLength);
+    const chunk = bufferOf(received);
     let from = 0;
     for (let at = chunk.indexOf(NEWLINE); at !== -1; at = chunk.indexOf(NEWLINE, from)) {
       const line = Buffer.concat([...held, chunk.subarray(from, at)]);

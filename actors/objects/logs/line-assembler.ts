@@ -29,8 +29,7 @@ export function createLineAssembler(limitBytes: number): LineAssembler {
     push: (record) => {
       const { stream, tag, text } = record;
       if (tag === 'F' && !open.has(stream)) return record;
-      const line = open.get(stream) ?? { first: record, texts: [], bytes: 0 };
-      open.set(stream, line);
+      const line = open.getOrInsertComputed(stream, () => ({ first: record, texts: [], bytes: 0 }));
       line.texts.push(text);
       line.bytes += text.length;
       return tag === 'F' || line.bytes >= limitBytes ? close(line, tag) : undefined;

@@ -3,7 +3,7 @@
 import type { PersistentVolumeClaim, Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 import { kindDefinition } from '../../kinds/kind-table.ts';
 import { isCustom, type KindId, type KubernetesObject } from '../../kinds/kinds.ts';
-import { isSuperseded } from '../../kinds/pod/pod-status.ts';
+import { isPodTerminal, isSuperseded } from '../../kinds/pod/pod-status.ts';
 import type { ResourceClaim } from '../../kinds/resource/device-kinds.ts';
 import { addQuantities, parseQuantity, type Quantity } from '../../values/quantity.ts';
 import { podAmounts } from './limit-range.ts';
@@ -26,10 +26,6 @@ const COUNTED_BY_PLURAL: ReadonlyMap<KindId, string> = new Map([
 const DEVICES_OF_CLASS = '.deviceclass.resource.k8s.io/devices';
 /** A request for all matching devices counts as the most that a claim can get. */
 const ALL_DEVICES = 32;
-
-/** A finished pod uses no resources, but still counts as an object. */
-const hasEnded = ({ status }: Pod): boolean =>
-  status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 /** The name for a count in quotas, such as `count/deployments.apps`. */
 export function countName(kind: KindId): string {
@@ -65,7 +61,7 @@ export function usageOf(kind: KindId, object: KubernetesObject): Usage {
 }
 
 function addPod(usage: Map<string, Quantity>, pod: Pod): void {
-  if (hasEnded(pod)) return;
+  if (isPodTerminal(pod)) return;
   usage.set('pods', ONE);
   const overhead = pod.spec?.overhead ?? {};
   for (const what of ['requests', 'limits'] as const) {

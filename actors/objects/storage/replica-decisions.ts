@@ -8,7 +8,7 @@
 // every older proposal fail.
 
 import type { StoreView } from '../../../consensus/index.ts';
-import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../runtime/index.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
 import { leaseKeys } from '../../kinds/pod/single-writer.ts';
 import { OUT_OF_SERVICE } from './volume-holders.ts';
@@ -48,7 +48,7 @@ export type IsLost = (node: string) => boolean;
 
 type Decide = (replicas: VolumeReplicas, node: string, isLost: IsLost) => Result<VolumeReplicas>;
 
-const refuse = (why: string): Result<never> => failed(new SkeinError('conflict', why));
+const refuse = (why: string): Result<never> => failedWith('conflict', why);
 
 const isCurrent = ({ current }: VolumeReplicas, node: string): boolean => current.includes(node);
 

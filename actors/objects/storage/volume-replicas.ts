@@ -1,6 +1,7 @@
 // The store's record of a replicated volume: where its replicas are, which are current, and which node may write.
 
 import { z } from 'zod';
+import { orUndefined } from '../../../runtime/index.ts';
 import { atRevision, prefixEnd, type Compare, type StoreView } from '../../../consensus/index.ts';
 
 export const VOLUME_REPLICAS_PREFIX = '/skein/copies/';
@@ -54,11 +55,7 @@ export const encodeVolumeReplicas = (replicas: VolumeReplicas): string =>
   JSON.stringify(schema.parse(replicas));
 
 export function decodeVolumeReplicas(value: string): VolumeReplicas | undefined {
-  try {
-    return schema.safeParse(JSON.parse(value)).data;
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => schema.safeParse(JSON.parse(value)).data);
 }
 
 export function readVolumeReplicas(

@@ -22,8 +22,10 @@ export function createHashIndex(): HashIndex {
   const hashesOf = new Map<string, readonly number[]>();
 
   const add = (hash: number, key: string): void => {
-    const bucket = buckets.get(bucketNumberOf(hash)) ?? { hashes: [], keys: [] };
-    buckets.set(bucketNumberOf(hash), bucket);
+    const bucket = buckets.getOrInsertComputed(bucketNumberOf(hash), () => ({
+      hashes: [],
+      keys: [],
+    }));
     bucket.hashes.push(hash);
     bucket.keys.push(key);
   };

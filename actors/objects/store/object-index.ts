@@ -96,12 +96,11 @@ export function createObjectIndex(): ObjectIndex {
   /** Each group is sorted by itself, because most lists are of groups with few objects. */
   const groups = new Map<Group, SortedSlots>();
 
-  const slotsOf = (group: Group): SortedSlots => {
-    const sorted =
-      groups.get(group) ?? new sortedBtree.default<string, IndexSlot>(undefined, compareKeys);
-    groups.set(group, sorted);
-    return sorted;
-  };
+  const slotsOf = (group: Group): SortedSlots =>
+    groups.getOrInsertComputed(
+      group,
+      () => new sortedBtree.default<string, IndexSlot>(undefined, compareKeys),
+    );
 
   const inKeyOrder = (keys: Iterable<string> = []): readonly IndexEntry[] =>
     [...keys].sort().map((key) => slots.get(key)!.entry);
@@ -184,9 +183,7 @@ const compareEvents = (left: IndexEntry, right: IndexEntry): number =>
 
 function link(index: Map<string, Set<string>>, at: string, key: string): void {
   if (at === '') return;
-  const keys = index.get(at);
-  if (keys === undefined) index.set(at, new Set([key]));
-  else keys.add(key);
+  index.getOrInsertComputed(at, () => new Set()).add(key);
 }
 
 function unlink(index: Map<string, Set<string>>, at: string, key: string): void {

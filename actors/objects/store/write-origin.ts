@@ -1,5 +1,6 @@
 // On whose behalf a peer writes to the log: a user, a duty, the leader, the authority, or the peer itself.
 
+import { parseJson } from '../../../runtime/index.ts';
 import type { Requester } from '../../kinds/kind-definition.ts';
 
 /** The request that a user was allowed to make, as authorizers see it. */
@@ -36,12 +37,7 @@ const isText = (value: unknown): value is string => typeof value === 'string';
 
 /** Undefined for text that this version does not know. */
 export function parseBehalf(text: string): Behalf | undefined {
-  let parsed: Partial<Record<string, unknown>> | null;
-  try {
-    parsed = JSON.parse(text) as typeof parsed;
-  } catch {
-    return undefined;
-  }
+  const parsed = parseJson(text) as Partial<Record<string, unknown>> | null | undefined;
   switch (parsed?.['type']) {
     case 'leader':
     case 'authority':

@@ -2,6 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { Ingress } from 'kubernetes-types/networking/v1.d.ts';
+import { orUndefined } from '../../../runtime/index.ts';
 import type { StoreView } from '../../../consensus/index.ts';
 import type { ObjectView } from '../objects.ts';
 import { parseObject } from '../store/object-codec.ts';
@@ -28,11 +29,7 @@ export function dashboardUrl(view: Pick<StoreView, 'get'>, api: string): string 
 export type CertificateWarning = 'ClusterAuthority' | 'NoCertificate' | 'SelfSigned';
 
 function certificateIn(base64: string): X509Certificate | undefined {
-  try {
-    return new X509Certificate(Buffer.from(base64, 'base64'));
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => new X509Certificate(Buffer.from(base64, 'base64')));
 }
 
 /** Undefined if the published name has a valid certificate of some CA. Only the browser knows which CAs it trusts. */

@@ -5,9 +5,9 @@ import {
   randomHex,
   randomUuid,
   SkeinError,
+  unwrap,
   wait,
   type Random,
-  type Result,
 } from '../../../runtime/index.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { TEMPORARY_LABEL } from '../../kinds/meta/temporary-objects.ts';
@@ -56,11 +56,6 @@ export const scheduledBackups = (options: ScheduledBackupOptions): BackupWork =>
   newStreamId: () => randomHex(options.random, 8),
   name: options.name,
 });
-
-function valueOf<T>(result: Result<T>): T {
-  if (!result.ok) throw result.error;
-  return result.value;
-}
 
 const hasMounted = (pod: Stored<'Pod'> | undefined): pod is Stored<'Pod'> =>
   pod !== undefined &&
@@ -119,7 +114,7 @@ async function startHolder(
     },
   );
   if (!prepared.ok) throw new SkeinError('invalid', prepared.message);
-  valueOf(await write({ type: 'create', kind: 'Pod', object: prepared.object }));
+  unwrap(await write({ type: 'create', kind: 'Pod', object: prepared.object }));
   const deadlineMs = clock.monotonicMs() + MOUNT_TIMEOUT_MS;
   while (clock.monotonicMs() < deadlineMs && !signal.aborted) {
     const pod = view.get('Pod', namespace, name);
@@ -143,11 +138,11 @@ async function* readFrom(
   const own = node === name ? work() : undefined;
   if (own !== undefined) {
     const files = await readVolume({ ...own, view: objects.view, clock }, request);
-    return yield* addAbortSignal(signal, valueOf(files));
+    return yield* addAbortSignal(signal, unwrap(files));
   }
   try {
     const peer = mesh.memberNamed(node)?.peer ?? '';
-    const stream = valueOf(await mesh.openStream(peer, VOLUME_PROTOCOL, request));
+    const stream = unwrap(await mesh.openStream(peer, VOLUME_PROTOCOL, request));
     yield* withoutTrailer(addAbortSignal(signal, stream.end()));
   } catch (error) {
     const why = `node ${node} did not send it (${(error as Error).message}); see its peer log`;

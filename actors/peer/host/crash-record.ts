@@ -3,7 +3,13 @@
 // Nothing is synced: the page cache outlives a process, and a record that a power loss damages counts as absent.
 
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
-import { untraced, type Clock, type Processing, type Timer } from '../../../runtime/index.ts';
+import {
+  orUndefined,
+  untraced,
+  type Clock,
+  type Processing,
+  type Timer,
+} from '../../../runtime/index.ts';
 import { nextRun, safeModeOf, type RunRecord, type SafeMode } from '../crash-history.ts';
 import { dataPaths } from './host-data.ts';
 
@@ -26,15 +32,6 @@ export interface CrashRecord {
   readonly close: () => void;
 }
 
-/** A full or failing disk is reported by the Raft log, and must not stop the peer here. */
-function attempt<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
-}
-
 /** The file that says why the last run failed. `path` is that of the crash record. */
 export const errorPathOf = (path: string): string => `${path}.error`;
 
@@ -46,15 +43,15 @@ export function openCrashRecord(path: string, clock: Clock): CrashRecord {
   const tracePath = `${path}.trace`;
   const errorPath = errorPathOf(path);
   const reportPath = `${path}.report`;
-  const read = (file: string): string | undefined => attempt(() => readFileSync(file, 'utf8'));
-  const remove = (file: string): void => attempt(() => rmSync(file, { force: true }));
-  const last = attempt(() => JSON.parse(read(path)!) as RunRecord | null) ?? undefined;
+  const read = (file: string): string | undefined => orUndefined(() => readFileSync(file, 'utf8'));
+  const remove = (file: string): void => orUndefined(() => rmSync(file, { force: true }));
+  const last = orUndefined(() => JSON.parse(read(path)!) as RunRecord | null) ?? undefined;
   const fatal = /"event": *"([^"]*)"/.exec(read(reportPath) ?? '')?.[1];
   const processing = read(tracePath)?.split('\n')[0] ?? '';
   const run = nextRun(last, { processing, error: read(errorPath) ?? fatal });
   [tracePath, errorPath, reportPath].forEach(remove);
   const save = (record: RunRecord): void =>
-    attempt(() => writeFileSync(path, JSON.stringify(record), { mode: 0o600 }));
+    orUndefined(() => writeFileSync(path, JSON.stringify(record), { mode: 0o600 }));
   save(run);
 
   const safeMode = safeModeOf(run);
@@ -62,7 +59,7 @@ export function openCrashRecord(path: string, clock: Clock): CrashRecord {
   let hasFailed = false;
   let timer: Timer | undefined;
   const failed = (why: string): void => {
-    if (!hasFailed) attempt(() => writeFileSync(errorPath, why.slice(0, TEXT_LIMIT)));
+    if (!hasFailed) orUndefined(() => writeFileSync(errorPath, why.slice(0, TEXT_LIMIT)));
     hasFailed = true;
   };
   const onUncaught = ({ name, message }: Error): void => {
@@ -98,11 +95,11 @@ function openTrace(
   path: string,
   reportPath: string,
 ): { processing: Processing; close: () => void } {
-  let file = attempt(() => openSync(path, 'w', 0o600));
+  let file = orUndefined(() => openSync(path, 'w', 0o600));
   const subjects: string[] = [];
   const write = (): void => {
     const line = `${subjects.join(': ').slice(0, TEXT_LIMIT)}\n`;
-    if (file !== undefined) attempt(() => writeSync(file!, line, 0));
+    if (file !== undefined) orUndefined(() => writeSync(file!, line, 0));
   };
   const { reportOnFatalError, filename } = process.report;
   const brief = { excludeNetwork: true, excludeEnv: true };
@@ -122,7 +119,7 @@ function openTrace(
     close: () => {
       if (file !== undefined) closeSync(file);
       file = undefined;
-      attempt(() => rmSync(path, { force: true }));
+      orUndefined(() => rmSync(path, { force: true }));
       Object.assign(process.report, { reportOnFatalError, filename });
     },
   };

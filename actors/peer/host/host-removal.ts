@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createSystemClock, SkeinError, type Logger, type Result } from '../../../runtime/index.ts';
+import { createSystemClock, SkeinError, unwrap, type Logger } from '../../../runtime/index.ts';
 import { createEngineNetwork } from '../../node/containers/cri/engine-network.ts';
 import { podOwners, removeImages } from '../../node/containers/cri/engine-contents.ts';
 import { DEFAULT_SOCKETS } from '../../node/containers/cri/default-sockets.ts';
@@ -36,11 +36,6 @@ export interface RemovalScope {
   /** The socket of the peer's container engine, which need not be one of the default sockets. */
   readonly socket: string | undefined;
   readonly log: Logger;
-}
-
-function valueOf<T>(result: Result<T>): T {
-  if (!result.ok) throw result.error;
-  return result.value;
 }
 
 /** The running container engines, each with the peers that have pods in it. Throws if the peer's own engine hangs. */
@@ -80,7 +75,7 @@ export async function removePeerWork(peers: readonly string[], scope: RemovalSco
     );
     for (const socket of sockets) {
       await removeLeftPods((await makerOf('cri', { socket }, log, location))(undefined), log);
-      if (valueOf(await podOwners(socket)).includes(peer)) {
+      if (unwrap(await podOwners(socket)).includes(peer)) {
         throw new SkeinError(
           'unavailable',
           `the container engine at ${socket} did not remove all pods`,
@@ -91,7 +86,7 @@ export async function removePeerWork(peers: readonly string[], scope: RemovalSco
       await removeLeftPods((await makerOf('process', {}, log, location))(undefined), log);
     }
     const proxy = { peer, paths, nodeAddress: () => ADDRESS, isOpen: true, ownPorts: [] };
-    valueOf(
+    unwrap(
       await createHostProxy({ ...proxy, clock: createSystemClock(), isLent: () => false }).end(),
     );
     await removeDirectory(join(RUNTIME_ROOT, peer));
@@ -113,7 +108,7 @@ async function removeNetwork(): Promise<void> {
   // Errors are ignored: any of the links and rules may be missing, and so may the programs that remove them.
   const done = await shell.ask(`{ ${commands.join('; ')}; }`);
   shell.close();
-  valueOf(done);
+  unwrap(done);
 }
 
 /**
@@ -126,17 +121,17 @@ export async function removeVolumes(peers: readonly string[], scope: RemovalScop
     await removeDirectory(directory);
   }
   const disks = createNodeIscsiDisks(scope.log);
-  for (const disk of connectedDisks()) valueOf(await disks.disconnect(disk));
+  for (const disk of connectedDisks()) unwrap(await disks.disconnect(disk));
   const devices = createDrbdDevices({ directory: copies, address: () => ADDRESS });
   for (const { volume, number } of existsSync(copies) ? listReplicaFiles(copies) : []) {
-    valueOf(await devices.act({ volume, number, sizeBytes: 0, secret: '' }, { type: 'remove' }));
+    unwrap(await devices.act({ volume, number, sizeBytes: 0, secret: '' }, { type: 'remove' }));
   }
 }
 
 /** Without `isAll`, removes only the built-in image that Skein has created. */
 export async function removeEngineImages(scope: RemovalScope, isAll: boolean): Promise<void> {
   for (const socket of (await runningEngines(scope)).keys()) {
-    valueOf(await removeImages(socket, isAll && socket === scope.socket));
+    unwrap(await removeImages(socket, isAll && socket === scope.socket));
   }
 }
 

@@ -69,8 +69,11 @@ async function countedValues(
       const labels = chosenLabels(withValue, (name) => isOfGroup(name, grouping));
       const key = labelsKey(labels);
       if (!counts.has(key)) budget.hold(labelBytes(labels) + 8 * count);
-      const known = counts.get(key) ?? { labels, values: emptyValues(count), nameless: false };
-      counts.set(key, known);
+      const known = counts.getOrInsertComputed(key, () => ({
+        labels,
+        values: emptyValues(count),
+        nameless: false,
+      }));
       if (counts.size > limit) {
         throw new QueryError(
           `count_values finds more than ${limit} values: round them, or query a shorter time range`,

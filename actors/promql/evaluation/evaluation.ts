@@ -119,9 +119,7 @@ export class Evaluation {
     const known = new Map<string, LeafSeries[]>();
     await this.budget.each(results, seriesWork, (series) => {
       const key = labelsKey(series.labels);
-      const same = known.get(key);
-      if (same === undefined) known.set(key, [series]);
-      else same.push(series);
+      known.getOrInsert(key, []).push(series);
     });
     const joinWork = (same: readonly LeafSeries[]): number =>
       same.length === 1 ? 1 : 10 * same.reduce((sum, { values }) => sum + values.length, 0);

@@ -61,9 +61,7 @@ export async function groupedRows(
   const groups = new Map<string, Row[]>();
   await budget.each(rows, seriesWork, (row) => {
     const key = labelsKey(labelsOf(row));
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [row]);
-    else group.push(row);
+    groups.getOrInsert(key, []).push(row);
   });
   return groups;
 }

@@ -1,7 +1,14 @@
 // The primary zone of a namespace's geo-replicated volumes as an API resource: show it, and move it.
 
 import { z } from 'zod';
-import { failed, ok, SkeinError, type Clock, type Result } from '../../../runtime/index.ts';
+import {
+  failed,
+  failedWith,
+  ok,
+  SkeinError,
+  type Clock,
+  type Result,
+} from '../../../runtime/index.ts';
 import type { ExtraResource } from '../../api/extra-resources.ts';
 import { zonesAmong, charterOf, ownZone } from '../../objects/federation/charter.ts';
 import type { Charter, PrimaryRecord } from '../../objects/federation/charter.ts';
@@ -150,7 +157,7 @@ export function withMove(
   namespace: string,
   { to, failover, acceptEmpty = [] }: z.infer<typeof moveSpec>,
 ): Result<Charter> {
-  const invalid = (why: string): Result<never> => failed(new SkeinError('invalid', why));
+  const invalid = (why: string): Result<never> => failedWith('invalid', why);
   const primary = primaryIn(charter, namespace);
   if (primary === undefined) return failed(new SkeinError('not-found', notReplicated(namespace)));
   const after = (event: MoveEvent): Result<Charter> => {

@@ -138,9 +138,7 @@ function* documents(
   const gone = new Map<string, boolean>();
   const isGone = ({ podUid }: NodeLine): boolean => {
     if (what !== 'logs') return false;
-    const known = gone.get(podUid) ?? view.getByUid('Pod', podUid) === undefined;
-    gone.set(podUid, known);
-    return known;
+    return gone.getOrInsertComputed(podUid, () => view.getByUid('Pod', podUid) === undefined);
   };
   for (const line of lines) {
     const { time, namespace, pod, container, node, text, bytes } = line;

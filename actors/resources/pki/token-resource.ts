@@ -1,8 +1,8 @@
 // Tokens as API resources: join tokens, which the log keeps, and bearer tokens, which are signed and listed by id.
 
 import { failed, type Result } from '../../../runtime/index.ts';
-import type { TokenSummary } from '../../zone/pki/join-tokens.ts';
-import { rightsOf, type MemberRights } from '../../zone/pki/records.ts';
+import type { TokenSummary, TokenRequest } from '../../zone/pki/join-tokens.ts';
+import { rightsOf } from '../../zone/pki/records.ts';
 import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
 import type { ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
@@ -14,16 +14,9 @@ import { credentialHandler } from '../users/credential-resources.ts';
 export interface TokenDependencies {
   /** The default zone for peers that join with the token. */
   readonly zone: string;
-  readonly createToken: (request: {
-    readonly ttlMs: number;
-    readonly uses: number;
-    readonly zone: string;
-    readonly rights: MemberRights;
-    readonly newZone?: { readonly isWitness: boolean };
-    readonly machineLimit?: number;
-    readonly createdBy: string;
-    readonly behalf: Behalf;
-  }) => Promise<Result<{ readonly token: string; readonly expiresAtMs: number }>>;
+  readonly createToken: (
+    request: TokenRequest,
+  ) => Promise<Result<{ readonly token: string; readonly expiresAtMs: number }>>;
   readonly tokens: () => readonly TokenSummary[];
   /** Errors: not-found. */
   readonly revokeToken: (id: string, behalf: Behalf) => Promise<Result<TokenSummary>>;

@@ -345,11 +345,9 @@ export function machineLoss(
   const claims = [...affected]
     .flatMap((namespace) => applicationClaims(view, namespace))
     .flatMap((claim) => claimFate(facts, claim, machine));
-  const byWorkload = new Map<string, PodFate[]>();
-  for (const fate of podFates(facts, machine, claims)) {
-    const key = JSON.stringify(workloadOf(facts, fate.pod));
-    byWorkload.set(key, [...(byWorkload.get(key) ?? []), fate]);
-  }
+  const byWorkload = Map.groupBy(podFates(facts, machine, claims), (fate) =>
+    JSON.stringify(workloadOf(facts, fate.pod)),
+  );
   const local = [...byWorkload.values()].map((fates) =>
     summary(facts, machine, redistributed(facts, fates)),
   );

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { hasLevelFeature } from '../../../consensus/index.ts';
-import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import { failed, failedWith, ok, SkeinError, type Result } from '../../../runtime/index.ts';
 import { isNodeReady } from '../../kinds/core/node-status.ts';
 import type { Stored } from '../../kinds/kinds.ts';
 import { zoneRefusal } from '../../objects/federation/claim-zones.ts';
@@ -75,7 +75,7 @@ export const moveSpec = z.object({
 });
 export type MoveSpec = z.infer<typeof moveSpec>;
 
-const invalid = (why: string): Result<never> => failed(new SkeinError('invalid', why));
+const invalid = (why: string): Result<never> => failedWith('invalid', why);
 
 function claimObstacle(
   { view, records }: Sources,

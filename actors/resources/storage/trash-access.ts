@@ -2,7 +2,14 @@
 
 import type { Store } from '../../../consensus/index.ts';
 import type { Mesh } from '../../../mesh/index.ts';
-import { asSkeinError, failed, mapConcurrently, ok, SkeinError } from '../../../runtime/index.ts';
+import {
+  asSkeinError,
+  failed,
+  failedWith,
+  mapConcurrently,
+  ok,
+  SkeinError,
+} from '../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../runtime/index.ts';
 import type { ExtraRequest } from '../../api/extra-resources.ts';
 import { remoteAdministratorsOf } from '../../api/users/invited-roles.ts';
@@ -37,7 +44,7 @@ export async function askNode(
   node: string,
   request: TrashRequest = {},
 ): Promise<Result<TrashListing>> {
-  const unknown = (why: string): Result<never> => failed(new SkeinError('unavailable', why));
+  const unknown = (why: string): Result<never> => failedWith('unavailable', why);
   const member = memberOfNode(objects.view, mesh, node);
   if (member === undefined || member.status === 'dead' || member.status === 'left')
     return unknown('it is unreachable');

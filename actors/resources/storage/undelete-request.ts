@@ -2,7 +2,7 @@
 
 import type { PersistentVolume } from 'kubernetes-types/core/v1.d.ts';
 import type { StoreView } from '../../../consensus/index.ts';
-import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../runtime/index.ts';
 import { charterOf, ownZone } from '../../objects/federation/charter.ts';
 import {
   primaryOf,
@@ -124,7 +124,7 @@ export function planUndeletion(
   request: UndeleteRequest,
 ): Result<PersistentVolume | undefined> {
   const { node, entry, namespace, claim } = request;
-  const refuse = (why: string): Result<never> => failed(new SkeinError('invalid', why));
+  const refuse = (why: string): Result<never> => failedWith('invalid', why);
   const id = undeletedVolumeName(entry.id);
   const begun = view.get('PersistentVolume', '', id)?.spec?.claimRef;
   if (begun !== undefined) {

@@ -2,9 +2,8 @@
 
 import { z } from 'zod';
 import {
-  failed,
+  failedWith,
   randomHex,
-  SkeinError,
   type Clock,
   type Random,
   type Result,
@@ -88,7 +87,7 @@ function refusalFor({ isAdministrator }: MaintenanceDependencies, { user }: Extr
   return undefined;
 }
 
-const conflict = (message: string): Result<never> => failed(new SkeinError('conflict', message));
+const conflict = (message: string): Result<never> => failedWith('conflict', message);
 
 const chunkSpec = z.strictObject({
   blob: rolloutSpec.shape.releases.element.shape.blob,

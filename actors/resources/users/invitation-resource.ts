@@ -1,7 +1,7 @@
 // Invitations as an API resource: they create a user, replace or add a role, and make a single-use link.
 
 import { z } from 'zod';
-import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../runtime/index.ts';
 import type { ExtraReply, ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import type { User } from '../../api/request/api-request.ts';
 import {
@@ -34,8 +34,8 @@ import { shownRoles, type UserDependencies } from './user-resources.ts';
 const USERS_LIMIT = 1_000;
 const DEFAULT_TTL_SECONDS = 24 * 3_600;
 
-const forbidden = (why: string): Result<never> => failed(new SkeinError('forbidden', why));
-const invalid = (why: string): Result<never> => failed(new SkeinError('invalid', why));
+const forbidden = (why: string): Result<never> => failedWith('forbidden', why);
+const invalid = (why: string): Result<never> => failedWith('invalid', why);
 
 const invitationSpec = z.strictObject({
   user: z.string().regex(USER_NAME, 'must be 1 to 63 characters of a-z, 0-9 and ._@-').optional(),

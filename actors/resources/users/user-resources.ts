@@ -2,7 +2,14 @@
 
 import { X509Certificate } from 'node:crypto';
 import { z } from 'zod';
-import { failed, ok, SkeinError, type Random, type Result } from '../../../runtime/index.ts';
+import {
+  failed,
+  ok,
+  orUndefined,
+  SkeinError,
+  type Random,
+  type Result,
+} from '../../../runtime/index.ts';
 import type { Authorization } from '../../api/authorization/authorizer.ts';
 import type { ExtraReply, ExtraRequest, ExtraResource } from '../../api/extra-resources.ts';
 import { mayManage, mayRemove } from '../../api/users/inviter-rights.ts';
@@ -87,11 +94,7 @@ const loginSpec = z.strictObject({
 });
 
 function certificateHash(pem: string): string | undefined {
-  try {
-    return describeCertificate(new X509Certificate(pem)).hash;
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => describeCertificate(new X509Certificate(pem)).hash);
 }
 
 async function signIn(ports: UserDependencies, request: ExtraRequest): Reply {

@@ -81,6 +81,9 @@ export interface Controller {
 export const workKey = (namespace: string | undefined, name: string | undefined): string =>
   `${namespace ?? ''}/${name ?? ''}`;
 
+export const workKeyOf = ({ metadata }: KubernetesObject): string =>
+  workKey(metadata?.namespace, metadata?.name);
+
 /** A walk over the work keys of all objects of these kinds, which parses none of them. */
 export function* workKeys(view: ObjectView, ...kinds: readonly KindId[]): Generator<string> {
   for (const kind of kinds) {

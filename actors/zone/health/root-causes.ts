@@ -91,8 +91,10 @@ export function rootCauses(chains: readonly Chain[]): readonly RootCause[] {
   >();
   for (const chain of chains) {
     const symptom = chain.at(-1)!;
-    const root = roots.get(idOf(symptom)) ?? { symptom, consequences: new Map<string, Symptom>() };
-    roots.set(idOf(symptom), root);
+    const root = roots.getOrInsertComputed(idOf(symptom), () => ({
+      symptom,
+      consequences: new Map<string, Symptom>(),
+    }));
     for (const effect of chain.slice(0, -1).toReversed()) {
       if (!root.consequences.has(idOf(effect))) root.consequences.set(idOf(effect), effect);
     }

@@ -79,8 +79,7 @@ export function startHistoryWriter(
     if (write.kind === 'Namespace' && write.isDeletion && !pending.has(name))
       pending.set(name, { writes: [], attempts: 0 });
     const key = namespace || ZONE_HISTORY;
-    const batch = pending.get(key) ?? { writes: [], attempts: 0 };
-    pending.set(key, batch);
+    const batch = pending.getOrInsertComputed(key, () => ({ writes: [], attempts: 0 }));
     batch.writes.push([write, clock.wallMs()]);
     if (batch.writes.length > CHANGES_LIMIT) batch.writes.shift();
     else pendingCount++;

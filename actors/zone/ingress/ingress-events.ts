@@ -18,7 +18,7 @@ import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import { SERVICE_LABEL } from '../../objects/routing/service-slices.ts';
 import type { KindId, Stored } from '../../kinds/kinds.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
-import { NO_PLAN, parseWorkKey, workKey } from '../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey, workKeyOf } from '../duties/controller.ts';
 import type { Controller, Moment, Note, Plan } from '../duties/controller.ts';
 import { ingressKeys, withRouteTable } from './table-keys.ts';
 
@@ -26,9 +26,6 @@ import { ingressKeys, withRouteTable } from './table-keys.ts';
 const GRACE_MS = 5_000;
 
 const OWN_KINDS: readonly KindId[] = ['Ingress', 'IngressClass', 'Node'];
-
-const keyOf = ({ metadata }: Stored<'Ingress'>): string =>
-  workKey(metadata.namespace, metadata.name);
 
 /** Finds the network policies that keep the proxy from the pods of an Ingress. */
 export interface PolicyCheck {
@@ -66,7 +63,7 @@ function blockedKeys(
   const service = isSlice ? (object?.metadata.labels?.[SERVICE_LABEL] ?? '') : undefined;
   const { namespace } = key;
   const candidates = isSlice ? view.list('Ingress', namespace) : mayLeadTo(view, namespace);
-  return candidates.filter((one) => problemsOf(view, one, service).length > 0).map(keyOf);
+  return candidates.filter((one) => problemsOf(view, one, service).length > 0).map(workKeyOf);
 }
 
 /** Another controller may serve a class without an IngressClass, and then writes the status. */
@@ -83,14 +80,14 @@ function keysOf(
 ): readonly string[] {
   if (kind === 'Node') {
     const [next, old] = [object, previous].map((node) => closureOf(node as Stored<'Node'>));
-    return next === undefined || next === old ? [] : view.list('Ingress').map(keyOf);
+    return next === undefined || next === old ? [] : view.list('Ingress').map(workKeyOf);
   }
   if (kind === 'IngressClass') {
-    if (object === undefined) return view.list('Ingress').map(keyOf);
+    if (object === undefined) return view.list('Ingress').map(workKeyOf);
     const [next, old] = [object, previous].map(
       (one) => one && authorityProblem(one as Stored<'IngressClass'>),
     );
-    return next === undefined || next === old ? [] : view.list('Ingress').map(keyOf);
+    return next === undefined || next === old ? [] : view.list('Ingress').map(workKeyOf);
   }
   const [next, old] = [object, previous].map((one) => asked(one as Stored<'Ingress'>));
   return object === undefined || sameValue(next, old) ? [] : [workKey(key.namespace, key.name)];
@@ -147,7 +144,7 @@ export function ingressNotes(routes: RouteWatch, policies?: PolicyCheck): Contro
       policies && !OWN_KINDS.includes(change.kind)
         ? blockedKeys(change, view, policies)
         : keysOf(change, view),
-    allKeys: (view) => view.list('Ingress').map(keyOf),
+    allKeys: (view) => view.list('Ingress').map(workKeyOf),
     reconcile,
   };
   return withRouteTable(controller, routes, ingressKeys);

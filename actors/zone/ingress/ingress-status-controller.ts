@@ -11,16 +11,13 @@ import type { PortWatch } from '../../objects/routing/port-watch.ts';
 import type { ObjectChange, ObjectView } from '../../objects/objects.ts';
 import { sameValue } from '../../kinds/rules/field-rules.ts';
 import type { Stored } from '../../kinds/kinds.ts';
-import { NO_PLAN, parseWorkKey, workKey } from '../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey, workKeyOf } from '../duties/controller.ts';
 import type { Controller, Plan } from '../duties/controller.ts';
 import { ingressKeys, withRouteTable } from './table-keys.ts';
 import { NO_REMOTE_ADDRESSES, statusAddresses } from '../../objects/global-dns/public-addresses.ts';
 import type { RemoteAddresses } from '../../objects/global-dns/public-addresses.ts';
 
-const keyOf = ({ metadata }: Stored<'Ingress'>): string =>
-  workKey(metadata.namespace, metadata.name);
-
-const allKeys = (view: ObjectView): readonly string[] => view.list('Ingress').map(keyOf);
+const allKeys = (view: ObjectView): readonly string[] => view.list('Ingress').map(workKeyOf);
 
 function keysOf(change: ObjectChange, view: ObjectView): readonly string[] {
   const { kind, key, object, previous } = change;

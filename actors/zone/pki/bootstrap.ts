@@ -2,7 +2,7 @@
 
 import { absentKey, type Operation, type Store } from '../../../consensus/index.ts';
 import { seal, type Identity } from '../../../mesh/index.ts';
-import { randomHex, randomUuid, type Clock, type Random } from '../../../runtime/index.ts';
+import { randomHex, randomUuid, unwrap, type Clock, type Random } from '../../../runtime/index.ts';
 import type { KindName } from '../../kinds/kinds.ts';
 import { SYSTEM_PRIORITY_CLASSES } from '../../kinds/scheduling/priority-class.ts';
 import { prepareCreate } from '../../kinds/write-preparation.ts';
@@ -86,9 +86,7 @@ export async function bootstrapCredentials(
 /** The CA keys in a bootstrapping peer's credentials, present until they are written to the store. */
 export function foundingAuthority({ founding }: Credentials): Authority | undefined {
   if (founding === undefined) return undefined;
-  const decoded = decodeAuthority(Buffer.from(founding, 'base64'));
-  if (!decoded.ok) throw decoded.error;
-  return decoded.value;
+  return unwrap(decodeAuthority(Buffer.from(founding, 'base64')));
 }
 
 const firstNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];

@@ -3,7 +3,7 @@
 
 import { atRevision, type KeyValue, type Transaction } from '../../../consensus/index.ts';
 import type { FederationJoinRequest } from '../../../mesh/index.ts';
-import { failed, ok, SkeinError, type Result } from '../../../runtime/index.ts';
+import { failed, ok, parseJson, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { ZoneEntry } from '../../objects/federation/charter.ts';
 import { tokenRecords, type TokenRecord } from './records.ts';
 import { usableToken } from './token-redemption.ts';
@@ -65,12 +65,7 @@ export function decideFederation(
 
 /** A zone may state its own identity, but not its role among the other zones. */
 function readEntry(text: string): ZoneEntry | undefined {
-  let parsed: Partial<ZoneEntry> | null;
-  try {
-    parsed = JSON.parse(text) as typeof parsed;
-  } catch {
-    return undefined;
-  }
+  const parsed = parseJson(text) as Partial<ZoneEntry> | null | undefined;
   const { cluster, membershipKey, apiAuthority, addresses } = parsed ?? {};
   const isWhole =
     [cluster, membershipKey, apiAuthority].every((one) => typeof one === 'string') &&

@@ -4,7 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { writePrivateFile } from '../../../mesh/index.ts';
-import { ok, type Result } from '../../../runtime/index.ts';
+import { ok, orUndefined, type Result } from '../../../runtime/index.ts';
 import { describeCertificate, type CertificateFacts } from '../../objects/users/credentials.ts';
 import { adminKubeconfig } from './admin-kubeconfig.ts';
 import type { JoiningService } from './joining.ts';
@@ -95,11 +95,7 @@ async function write(
 
 /** Reads a file; undefined if it is unreadable. The file is then written again, and that write reports any problem. */
 function textOf(path: string): string | undefined {
-  try {
-    return readFileSync(path, 'utf8');
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => readFileSync(path, 'utf8'));
 }
 
 function readClient(path: string): KeyedCertificate | undefined {

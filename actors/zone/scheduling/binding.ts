@@ -160,9 +160,7 @@ function placedByNode(decisions: readonly Decision[]): ReadonlyMap<string, reado
   const byNode = new Map<string, Placed[]>();
   for (const decision of decisions) {
     if (decision.type !== 'placed') continue;
-    const placed = byNode.get(decision.node) ?? [];
-    placed.push(decision);
-    byNode.set(decision.node, placed);
+    byNode.getOrInsert(decision.node, []).push(decision);
   }
   return byNode;
 }

@@ -51,17 +51,15 @@ export function createDriverVolumes(storage: StorageView): DriverVolumes {
 
   const volumesOn = (driver: string, node: string): Set<string> => {
     const key = `${driver}/${node}`;
-    const found = known.get(key);
-    if (found !== undefined) return found;
-    const used = storage
-      .podsOn(node)
-      .filter((pod) => !isPodTerminal(pod))
-      .flatMap(wantedBy)
-      .filter((one) => one.driver === driver)
-      .map(({ volume }) => volume);
-    const fresh = new Set([...used, ...storage.attachedTo(driver, node)]);
-    known.set(key, fresh);
-    return fresh;
+    return known.getOrInsertComputed(key, () => {
+      const used = storage
+        .podsOn(node)
+        .filter((pod) => !isPodTerminal(pod))
+        .flatMap(wantedBy)
+        .filter((one) => one.driver === driver)
+        .map(({ volume }) => volume);
+      return new Set([...used, ...storage.attachedTo(driver, node)]);
+    });
   };
 
   /** In a rolling update, the new pod runs beside the old one. On another node it would wait for the old pod to end. */

@@ -125,14 +125,11 @@ export function openBatch(
   const nodeStates = (): readonly OpenNodeState[] =>
     (all ??= nodes.map((_, at) => nodeStateAt(at)));
   const groups = new Map<string, Neighbours>();
-  const neighboursOf = (group: string): Neighbours => {
-    const known = groups.get(group);
-    if (known !== undefined) return known;
-    const running = view.podCounts.count(ownedBy(group));
-    const fresh = neighboursIn(running, (node) => nodeStateOf(node)?.node.traits.domain);
-    groups.set(group, fresh);
-    return fresh;
-  };
+  const neighboursOf = (group: string): Neighbours =>
+    groups.getOrInsertComputed(group, () => {
+      const running = view.podCounts.count(ownedBy(group));
+      return neighboursIn(running, (node) => nodeStateOf(node)?.node.traits.domain);
+    });
   const offersOtherDrivers = view.nodes.some(({ traits }) => traits.offersOtherDriver);
   const isReady = (node: string): boolean => nodeStateOf(node)?.node.traits.isReady === true;
   const volumes = createVolumeChoices(view.storage, isReady);

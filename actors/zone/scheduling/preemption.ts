@@ -186,14 +186,12 @@ function allowance({ view, isVictim }: Search): Allowance {
   const known = new Map<unknown, number>();
   return (budget) => {
     const { disruptionsAllowed = 0, desiredHealthy = 0 } = budget.status ?? {};
-    const allowed =
-      known.get(budget) ??
+    return known.getOrInsertComputed(budget, () =>
       Math.min(
         disruptionsAllowed,
         view.healthyOf(budget).filter((pod) => !isVictim(pod)).length - desiredHealthy,
-      );
-    known.set(budget, allowed);
-    return allowed;
+      ),
+    );
   };
 }
 

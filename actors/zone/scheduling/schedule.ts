@@ -126,8 +126,7 @@ const newAlike = ({ affinity }: Batch, pending: PendingPod): Alike => ({
 
 function alikeOf(batch: Batch, pending: PendingPod): Alike {
   const likeness = `${pending.group} ${pending.likeness} ${batch.affinity.likenessOf(pending)}`;
-  const alike = batch.known.get(likeness) ?? newAlike(batch, pending);
-  batch.known.set(likeness, alike);
+  const alike = batch.known.getOrInsertComputed(likeness, () => newAlike(batch, pending));
   if (alike.rules !== undefined && alike.refusedAt < batch.placed) alike.reasons = undefined;
   return alike;
 }

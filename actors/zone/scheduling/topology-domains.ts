@@ -101,10 +101,9 @@ export function choiceFor(
   const isWidespread = batch.neighboursOf(group).nodes() > batch.view.nodes.length * WIDESPREAD;
   const key = `${isSample} ${isWidespread ? group : ''} ${likeness} ${rules?.dividedBy ?? ''}`;
   const neighbours = crowding(batch, group);
-  const domains =
-    batch.ranked.get(key) ??
-    rankDomains(batch, pending, rules, { costOf: isWidespread ? neighbours : nothing, isSample });
-  batch.ranked.set(key, domains);
+  const domains = batch.ranked.getOrInsertComputed(key, () =>
+    rankDomains(batch, pending, rules, { costOf: isWidespread ? neighbours : nothing, isSample }),
+  );
   const own = isWidespread ? nothing : neighbours;
   const costOf: Cost =
     rules?.dependsOnNode === true

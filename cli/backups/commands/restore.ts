@@ -184,7 +184,7 @@ export const restoreCommand: Command = {
     list: { help: 'show the backups and their claims' },
     ...atFlag,
     replace: {
-      help: 'switch existing claims together to new volumes with the saved data, and keep the old ones',
+      help: 'switch existing claims together to the saved data, and keep their old volumes',
     },
     overwrite: { help: 'also overwrite existing objects' },
     partial: { help: 'restore claims although their pods have others that keep their data' },

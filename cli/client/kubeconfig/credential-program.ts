@@ -2,6 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { isDeepStrictEqual } from 'node:util';
+import { parseJson } from '../../../runtime/index.ts';
 import { refused } from '../../shell/failure.ts';
 import type { CredentialProgram, PeerAccess } from './kubeconfig-file.ts';
 import type { Terminal } from '../../shell/terminal.ts';
@@ -72,12 +73,8 @@ async function credentialsOf(
   terminal: Surroundings,
 ): Promise<Credentials> {
   const text = await run(program, terminal);
-  let credential: Answer = {};
-  try {
-    credential = JSON.parse(text) as Answer;
-  } catch {
-    // Invalid JSON is reported below, together with JSON of another kind.
-  }
+  // Invalid JSON is reported below, together with JSON of another kind.
+  const credential = (parseJson(text) ?? {}) as Answer;
   const { token, clientCertificateData, clientKeyData, expirationTimestamp } =
     credential.status ?? {};
   if (token === undefined && clientCertificateData === undefined) {

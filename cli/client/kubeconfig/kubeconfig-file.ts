@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { delimiter, dirname, resolve } from 'node:path';
-import { readYaml } from '../../../runtime/index.ts';
+import { isObject, readYaml } from '../../../runtime/index.ts';
 import { asFailure, refused, type CommandFailure } from '../../shell/failure.ts';
 
 /** A program that prints the user's credentials. */
@@ -54,9 +54,6 @@ const FILE_LIMIT_BYTES = 4 * 1024 * 1024;
 
 type Entry = Readonly<Record<string, unknown>>;
 
-const isEntry = (value: unknown): value is Entry =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
 const textOf = (entry: Entry, key: string): string | undefined => {
   const value = entry[key];
   return typeof value === 'string' && value !== '' ? value : undefined;
@@ -83,9 +80,9 @@ function named(
   for (const { path, entries } of documents) {
     const all = entries[list];
     const found = Array.isArray(all)
-      ? (all as unknown[]).filter(isEntry).find((one) => one['name'] === name)?.[inner]
+      ? (all as unknown[]).filter(isObject).find((one) => one['name'] === name)?.[inner]
       : undefined;
-    if (isEntry(found)) return { entry: found, directory: dirname(path) };
+    if (isObject(found)) return { entry: found, directory: dirname(path) };
   }
   return undefined;
 }
@@ -123,11 +120,11 @@ function tokenOf({ entry, directory }: Named): string | undefined {
 /** A program name with a slash is relative to the kubeconfig. Other names are searched for in the PATH. */
 function programOf({ entry, directory }: Named): CredentialProgram | undefined {
   const { exec } = entry;
-  if (!isEntry(exec)) return undefined;
+  if (!isObject(exec)) return undefined;
   const command = textOf(exec, 'command') ?? '';
   const list = (key: string): unknown[] =>
     Array.isArray(exec[key]) ? (exec[key] as unknown[]) : [];
-  const variables = list('env').filter(isEntry);
+  const variables = list('env').filter(isObject);
   return {
     command: command.includes('/') ? resolve(directory, command) : command,
     args: list('args').map(String),
@@ -141,7 +138,7 @@ function programOf({ entry, directory }: Named): CredentialProgram | undefined {
 
 function accessOf(documents: readonly Document[], path: string, context: Entry): PeerAccess {
   const name = textOf(context, 'name') ?? '';
-  const inner = isEntry(context['context']) ? context['context'] : {};
+  const inner = isObject(context['context']) ? context['context'] : {};
   const cluster = named(documents, 'clusters', 'cluster', textOf(inner, 'cluster') ?? '');
   const server = cluster === undefined ? undefined : textOf(cluster.entry, 'server');
   if (cluster === undefined || server === undefined) {
@@ -167,7 +164,7 @@ function readDocument(path: string, bytes: Uint8Array = readBytes(path)): Docume
   const read = readYaml(bytes);
   if (!read.ok) throw refused(`${path} is not YAML: ${read.error.message}`);
   const [entries] = read.value;
-  return { path, entries: isEntry(entries) ? entries : {} };
+  return { path, entries: isObject(entries) ? entries : {} };
 }
 
 /** Merges files as kubectl does: the first entry with a name wins. Refuses a file that is not a kubeconfig. */
@@ -184,7 +181,7 @@ function mergeDocuments(documents: readonly Document[]): Kubeconfig {
   const dead = new Map<string, CommandFailure>();
   for (const { path: here, entries } of documents) {
     const contexts = Array.isArray(entries['contexts']) ? (entries['contexts'] as unknown[]) : [];
-    for (const context of contexts.filter(isEntry)) {
+    for (const context of contexts.filter(isObject)) {
       const name = textOf(context, 'name') ?? '';
       if (peers.has(name) || dead.has(name)) continue;
       try {
@@ -214,9 +211,9 @@ function mergeDocuments(documents: readonly Document[]): Kubeconfig {
 export function readEntries(path: string, kind: 'cluster' | 'user'): readonly Entry[] {
   const all = readDocument(path).entries[`${kind}s`];
   return (Array.isArray(all) ? (all as unknown[]) : [])
-    .filter(isEntry)
+    .filter(isObject)
     .map((one) => one[kind])
-    .filter(isEntry);
+    .filter(isObject);
 }
 
 /** Reads a single kubeconfig. Refuses a file that is not a kubeconfig. */

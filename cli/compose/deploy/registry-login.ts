@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import { matchesImage } from '../../../actors/index.ts';
-import { runProgram } from '../../../runtime/index.ts';
+import { orUndefined, runProgram } from '../../../runtime/index.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { readOptionalFile } from './local-files.ts';
 import type { ProjectObjects } from './project-objects.ts';
@@ -22,11 +22,7 @@ type DockerConfig = z.infer<typeof configSchema>;
 const helperReply = z.object({ Username: z.string(), Secret: z.string() });
 
 function parseJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
-  try {
-    return schema.parse(JSON.parse(text));
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => schema.parse(JSON.parse(text)));
 }
 
 function configsOf({ environment }: Terminal): readonly DockerConfig[] {

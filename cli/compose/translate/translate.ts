@@ -1,6 +1,7 @@
 // Translates a Compose project into Kubernetes objects. Pure.
 
 import type { Container, PodSpec } from 'kubernetes-types/core/v1.d.ts';
+import { formatPath } from '../read/diagnostics.ts';
 import type { ComposeModel, KeyPath } from '../project.ts';
 import type { Update } from './anonymous-volumes.ts';
 import { claimNameOf, namedClaimOf } from './claims.ts';
@@ -35,12 +36,6 @@ import { isGuessedTask, isOneShot } from './role.ts';
 import { revisionOf } from './pod-template.ts';
 import { updatePolicyOf } from './update-policy.ts';
 import { workloadsOf } from './workload.ts';
-
-const pathText = (path: KeyPath): string =>
-  path
-    .map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`))
-    .join('')
-    .slice(1);
 
 /** The keys of the services, each after its dependencies. The reader has refused cycles. */
 export function inStartOrder({ services }: ComposeModel): readonly string[] {
@@ -103,8 +98,7 @@ function dependenciesOf(
 /** Leaves out the aliases that another service has, since a name leads to one Service. */
 function ownAliases(context: ServiceContext, owners: Map<string, string>): readonly string[] {
   return aliasesOf(context).filter((alias) => {
-    const owner = owners.get(alias) ?? context.key;
-    owners.set(alias, owner);
+    const owner = owners.getOrInsert(alias, context.key);
     if (owner !== context.key)
       context.warn([], `shares the name ${alias} with ${owner}, which alone gets it`);
     return owner === context.key;
@@ -280,7 +274,7 @@ function reportCollisions(
     else
       error(
         path,
-        `needs the ${object.kind} ${object.metadata.name}, as ${pathText(first)} does: rename one of them`,
+        `needs the ${object.kind} ${object.metadata.name}, as ${formatPath(first)} does: rename one of them`,
       );
   }
 }
@@ -292,7 +286,7 @@ export function translateProject(given: TranslationInput): Application {
   const errors = new Set<string>();
   const sentence = (path: KeyPath, text: string): string => {
     const isJob = path[0] === 'services' && model.services[path[1]!]?.triggers !== undefined;
-    return `${locate(path)}: ${pathText(isJob ? path.with(0, 'jobs') : path)} ${text}.`;
+    return `${locate(path)}: ${formatPath(isJob ? path.with(0, 'jobs') : path)} ${text}.`;
   };
   const reporter: Reporter = {
     warn: (path, text) => void warnings.add(sentence(path, text)),

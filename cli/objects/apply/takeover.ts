@@ -4,6 +4,7 @@
 //
 // Otherwise a field that is removed from the manifest would stay in the object, because its old manager still owns it.
 
+import { parseJson } from '../../../runtime/index.ts';
 import type { Client, Json } from '../../client/client.ts';
 import { JSON_PATCH } from '../../client/api/collection.ts';
 
@@ -75,11 +76,7 @@ const union = (one: Json, other: Json): Json => {
 };
 
 function lastApplied(text: string | undefined): unknown {
-  try {
-    return JSON.parse(text ?? '');
-  } catch {
-    return undefined;
-  }
+  return parseJson(text ?? '');
 }
 
 /** The new field managers. Undefined if there is nothing to take over. */

@@ -139,10 +139,9 @@ async function printTables(
   for (const asked of all) {
     const { resource } = asked;
     let isFirst = !printers.has(resource);
-    const printer =
-      printers.get(resource) ??
-      createTablePrinter(styleOf(invocation, isWide, resource, kinds.size > 1));
-    printers.set(resource, printer);
+    const printer = printers.getOrInsertComputed(resource, () =>
+      createTablePrinter(styleOf(invocation, isWide, resource, kinds.size > 1)),
+    );
     const print = (table: ServerTable): void => {
       const text = printer.print(table);
       if (text === '') return;

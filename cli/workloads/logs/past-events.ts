@@ -1,5 +1,6 @@
 // Reads archived Events, which the store has deleted and peers have kept.
 
+import { parseJson } from '../../../runtime/index.ts';
 import type { Client } from '../../client/client.ts';
 import type { ApiObject } from '../../client/watch.ts';
 import { inZone } from '../../client/zones/zone-choice.ts';
@@ -10,15 +11,6 @@ export interface PastEvents<T> {
   readonly events: readonly T[];
   /** Notes for the user about missing Events. */
   readonly notes: readonly string[];
-}
-
-/** Undefined for a truncated Event, which was written while the disk was full. */
-function eventIn(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** `about` is the name of an object. */
@@ -39,7 +31,7 @@ export async function pastEvents<T extends ApiObject>(
   const events = new Map<string, T>();
   for (const { text, gap, zone } of lines) {
     if (gap === true) continue;
-    const event = eventIn(text) as T | undefined;
+    const event = parseJson(text) as T | undefined;
     if (event === undefined) continue;
     events.set(event.metadata?.uid ?? '', zone === undefined ? event : (inZone(event, zone) as T));
   }

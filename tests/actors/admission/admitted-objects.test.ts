@@ -14,12 +14,13 @@ import { chargeQuotas } from '../../../actors/objects/pod-admission/quota.ts';
 import { controllerActor } from '../../../actors/zone/duties/controller-actor.ts';
 import { NO_PLAN, type Controller } from '../../../actors/zone/duties/controller.ts';
 import { dutyKey } from '../../../actors/zone/duties/duty.ts';
-import { createRingLogger, createSeededRandom, ok } from '../../../runtime/index.ts';
+import { createSeededRandom, ok } from '../../../runtime/index.ts';
 import { settle } from '../api/api-fixture.ts';
 import { createZone } from '../zone/duties/zone.ts';
 import { judgeOf } from '../zone/write-guard/guarded-store.ts';
 import { createAdmissionFixture, patchOf, ruleFor, webhook } from './admission-fixture.ts';
 import type { AdmissionFixture, TestHook } from './admission-fixture.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 const DUTY = { type: 'duty', duty: 'replica-set' } as const;
 const PODS = '/api/v1/namespaces/default/pods';

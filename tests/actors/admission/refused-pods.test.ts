@@ -18,10 +18,11 @@ import {
   replicationController,
 } from '../../../actors/zone/replication/replica-set/replica-set-controller.ts';
 import { statefulSetController } from '../../../actors/zone/replication/stateful-set/stateful-set-controller.ts';
-import { createRingLogger, createSeededRandom, ok } from '../../../runtime/index.ts';
+import { createSeededRandom, ok } from '../../../runtime/index.ts';
 import { createZone, type Zone } from '../zone/duties/zone.ts';
 import { testNode } from '../zone/replication/cluster.ts';
 import { patchOf, webhook } from './admission-fixture.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 const labels = { app: 'web' };
 const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: 'a' }] } };

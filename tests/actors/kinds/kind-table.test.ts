@@ -1,13 +1,7 @@
 // One table says all about a kind, and its entries are whole.
 
 import assert from 'node:assert/strict';
-import {
-  apiVersionOf,
-  kindDefinition,
-  kindNames,
-  kindOfAlias,
-  kindOfObject,
-} from '../../../actors/kinds/kind-table.ts';
+import { apiVersionOf, kindDefinition, kindNames } from '../../../actors/kinds/kind-table.ts';
 import { builtInKinds } from '../../../actors/kinds/served-kinds.ts';
 import { schemaDefinitions, schemaFields } from '../../../actors/kinds/schema/schema.ts';
 
@@ -28,26 +22,19 @@ const SCALARS = [
 
 describe('the kind table', () => {
   for (const kind of kindNames) {
-    it(`finds ${kind} by resource, by object and by every alias`, () => {
+    it(`finds ${kind} by its resource`, () => {
       const { names, schema, columns } = kindDefinition(kind);
       assert.equal(names.kind, kind);
       const at = builtInKinds.at(names.group, names.version, names.plural);
       assert.equal(at?.names.kind, kind);
       assert.equal(at.form, undefined);
-      assert.equal(kindOfObject(apiVersionOf(names), kind), kind);
-      for (const alias of [names.plural, names.singular, kind, ...names.shortNames]) {
-        assert.equal(kindOfAlias(alias), kind, alias);
-      }
       assert.ok(schemaFields(schema)?.has('metadata'));
       assert.ok(columns.some(({ name }) => name === 'Name'));
     });
   }
 
   it('knows a kind by plural and group, and not under another group', () => {
-    assert.equal(kindOfAlias('deployments.apps'), 'Deployment');
-    assert.equal(kindOfAlias('deployments.extensions'), undefined);
     assert.equal(builtInKinds.at('extensions', 'v1beta1', 'deployments'), undefined);
-    assert.equal(kindOfObject('v1', 'Deployment'), undefined);
     assert.equal(builtInKinds.ofReference('apps/v1beta2', 'Deployment'), 'Deployment');
     assert.equal(builtInKinds.ofReference('events.k8s.io/v1', 'Event'), 'Event');
     assert.equal(builtInKinds.ofReference('v1', 'Pod'), 'Pod');

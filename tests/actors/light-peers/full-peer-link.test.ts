@@ -5,8 +5,9 @@ import { Duplex } from 'node:stream';
 import { followFullPeers } from '../../../actors/light-peers/full-peer-link.ts';
 import { createPartialReplica } from '../../../consensus/index.ts';
 import type { Member } from '../../../mesh/index.ts';
-import { createRingLogger, ok, wait } from '../../../runtime/index.ts';
+import { ok, wait } from '../../../runtime/index.ts';
 import { createVirtualTime } from '../../consensus/log/virtual-time.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 const memberOf = (peer: string, isLight: boolean): Member =>
   ({ peer, status: 'alive', facts: { zone: 'default', isLight } }) as Member;

@@ -5,8 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { hostPeer, type HostedPeer, type HostOptions } from '../../../actors/index.ts';
-import { createRingLogger, createSystemClock, SkeinError } from '../../../runtime/index.ts';
+import { createSystemClock, SkeinError } from '../../../runtime/index.ts';
 import { somePorts } from '../../some-ports.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 export interface HostedPeers {
   /** Holds the data directory of each peer, under the peer's name. */

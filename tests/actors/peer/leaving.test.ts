@@ -3,9 +3,10 @@ import { membershipEnding } from '../../../actors/zone/pki/membership-ending.ts'
 import { peerKey } from '../../../actors/zone/pki/records.ts';
 import { leaveZone } from '../../../actors/peer/leaving.ts';
 import type { Store } from '../../../consensus/index.ts';
-import { createSimulation, failed, ok, SkeinError, spawnLoop } from '../../../runtime/index.ts';
+import { failed, ok, SkeinError, spawnLoop } from '../../../runtime/index.ts';
 import { spawnOn } from '../../runtime/simulated-system.ts';
 import { peerText } from '../objects/stored-values.ts';
+import { createSimulation } from '../../runtime/simulator/simulation.ts';
 
 describe('a peer that leaves', () => {
   it('is refused while it is the last that can run pods, and says what to do', async () => {

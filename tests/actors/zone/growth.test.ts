@@ -9,10 +9,11 @@ import { replicationDuties } from '../../../actors/zone/replication/replication-
 import { schedulingDuties } from '../../../actors/zone/scheduling/scheduler-actor.ts';
 import { storageDuties } from '../../../actors/zone/storage/storage-duties.ts';
 import type { Store } from '../../../consensus/index.ts';
-import { createActorSystem, createRingLogger } from '../../../runtime/index.ts';
+import { createActorSystem } from '../../../runtime/index.ts';
 import { deploymentOf, preload, zoneWithPods } from '../../bench/scale/large-zone.ts';
 import { createZone } from './duties/zone.ts';
 import { NO_USAGE } from './replication/cluster.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 const PODS = 900;
 const NEW_PODS = 10;

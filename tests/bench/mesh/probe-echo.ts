@@ -1,9 +1,10 @@
 // The far end of measured probes, a process of its own: sends back what comes, the way it came, and says what it cost.
 
-import { createRingLogger, createSystemClock } from '../../../runtime/index.ts';
+import { createSystemClock } from '../../../runtime/index.ts';
 import type { PeerId, Transport } from '../../../mesh/index.ts';
 import { createTestTransport } from '../../mesh/libp2p/libp2p-peers.ts';
 import { readOrder, type PeerOrder } from '../mesh-bench-peer.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 /** Hands what comes as a datagram or on the control lane to `came`. */
 export async function startProbeEnd(

@@ -75,8 +75,8 @@ export async function play(duel: Duel, steps: readonly Step[], score: Score): Pr
         break;
       }
       case 'range': {
-        const { from, end, limit, reverse, back } = step;
-        const options = { revision: at(back), limit, reverse };
+        const { from, end, limit, back } = step;
+        const options = { revision: at(back), limit };
         await both((store) => store.range(from, end, options), { ...step, ...options });
         break;
       }

@@ -57,13 +57,11 @@ export function createEtcdContestant(gateway: EtcdGateway): EtcdContestant {
         responses: (answer.responses ?? []).map(responseFromWire),
       };
     },
-    range: async (from, end, { revision, limit, reverse = false }) => {
-      const order = reverse ? { sort_order: 'DESCEND', sort_target: 'KEY' } : {};
+    range: async (from, end, { revision, limit }) => {
       const answer = await gateway.ask('kv/range', {
         ...rangeOf(from, end),
         revision,
         limit,
-        ...order,
       });
       return isRefusal(answer) ? kindOf(answer) : rangeFromWire(answer);
     },

@@ -12,7 +12,6 @@ export type Step =
       readonly end: string;
       readonly back: number;
       readonly limit: number;
-      readonly reverse: boolean;
     }
   | { readonly type: 'count'; readonly from: string; readonly end: string; readonly back: number }
   | { readonly type: 'grant'; readonly lease: number }
@@ -115,7 +114,6 @@ const step: fc.Arbitrary<Step> = fc.oneof(
       end: bound,
       back,
       limit: fc.nat(4),
-      reverse: fc.boolean(),
     }),
   },
   {

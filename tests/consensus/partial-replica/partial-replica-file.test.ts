@@ -9,8 +9,9 @@ import {
   type UpdatePart,
 } from '../../../consensus/index.ts';
 import { wasSetAside } from '../../../consensus/log/set-aside.ts';
-import { createRingLogger, createSimulation } from '../../../runtime/index.ts';
 import { createSimulatedDisk } from '../../simulation/simulated-disk.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../runtime/simulator/simulation.ts';
 
 const DIRECTORY = '/log';
 

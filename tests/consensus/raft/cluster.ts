@@ -5,7 +5,7 @@ import { strict as assert } from 'node:assert';
 import type { Random } from '../../../runtime/index.ts';
 import { emptyConf } from '../../../consensus/raft/conf-change/changer.ts';
 import { defaultRaftConfig, type RaftConfig } from '../../../consensus/raft/config.ts';
-import { blankState, type InitialState } from '../../../consensus/raft/initial-state.ts';
+import type { InitialState } from '../../../consensus/raft/initial-state.ts';
 import type { Message } from '../../../consensus/raft/messages.ts';
 import { createRaft, type Raft } from '../../../consensus/raft/raft.ts';
 import type { Ready } from '../../../consensus/raft/ready.ts';
@@ -20,7 +20,14 @@ import {
   digestAfter,
 } from './checkers.ts';
 import type { Checkers, Witness } from './checkers.ts';
-import { crashDisk, createDisk, recover, trimDisk, writeOne } from './simulated-disk.ts';
+import {
+  blankState,
+  crashDisk,
+  createDisk,
+  recover,
+  trimDisk,
+  writeOne,
+} from './simulated-disk.ts';
 import type { SimulatedDisk, StoredSnapshot } from './simulated-disk.ts';
 
 export interface Packet {

@@ -2,9 +2,10 @@
 
 import { strict as assert } from 'node:assert';
 import * as fc from 'fast-check';
+import { blankState } from './simulated-disk.ts';
 import { encodeConfChange, decodeConfChange } from '../../../consensus/raft/conf-change/change.ts';
 import type { ConfChange } from '../../../consensus/raft/conf-change/change.ts';
-import { blankState, firstState } from '../../../consensus/raft/initial-state.ts';
+import { firstState } from '../../../consensus/raft/initial-state.ts';
 import type { Message } from '../../../consensus/raft/messages.ts';
 import {
   appendToLog,

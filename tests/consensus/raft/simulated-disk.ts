@@ -1,9 +1,15 @@
 // A disk that writes in order. After a crash it keeps an arbitrary prefix of the unacknowledged writes.
 
 import type { Random } from '../../../runtime/index.ts';
-import { blankState, type InitialState } from '../../../consensus/raft/initial-state.ts';
+import { type InitialState } from '../../../consensus/raft/initial-state.ts';
 import type { Persist } from '../../../consensus/raft/ready.ts';
 import type { Entry, HardState, SnapshotMeta } from '../../../consensus/raft/types.ts';
+
+/** The state of a new replica that waits for a leader. All replicas but the first start like this. */
+export const blankState: InitialState = {
+  hardState: { term: 0, vote: 0, commit: 0 },
+  entries: [],
+};
 
 /** A snapshot with the digest of the state machine for data. */
 export interface StoredSnapshot {

@@ -7,15 +7,13 @@ import { openZoneLog } from '../../../consensus/replica/open-zone-log.ts';
 import type { ZoneLog, ZoneLogOptions } from '../../../consensus/replica/open-zone-log.ts';
 import { isFenced } from '../../../consensus/replica/fence.ts';
 import { ENVELOPE_LIMIT_BYTES } from '../../../mesh/messages/envelope.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  parseAddress,
-} from '../../../runtime/index.ts';
-import type { ActorSystem, Simulation, SimulatedPeer, SkeinError } from '../../../runtime/index.ts';
+import { createActorSystem, parseAddress } from '../../../runtime/index.ts';
+import type { ActorSystem, SkeinError } from '../../../runtime/index.ts';
 import { createSimulatedDisk, type SimulatedDisk } from '../../simulation/simulated-disk.ts';
 import { bytesIn, copyOf, isOfRaft, withRefs } from '../../simulation/zone/wire.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from '../../runtime/simulator/simulation.ts';
+import type { SimulatedPeer } from '../../runtime/simulator/simulated-peer.ts';
 
 /** A message that comes twice comes again within so long. */
 const latestDuplicateMs = 300;
@@ -153,7 +151,6 @@ export function createZone(seed: number, judge?: ZoneJudge): SimulatedZone {
     });
     system.connect({
       send: (to, message) => send(name, parseAddress(to)!.peer, to, message),
-      watch: () => () => {},
     });
     const zone = await openZoneLog({
       system,

@@ -1,17 +1,19 @@
 // The datagrams of a few peers over a network in virtual time: with NATs, loss, and ways that are blocked.
 
+import type { HostPort } from '../../../mesh/links/host-port.ts';
 import { createDatagrams } from '../../../mesh/datagram/datagrams.ts';
 import type { DatagramLink, Datagrams } from '../../../mesh/datagram/datagrams.ts';
 import type { DatagramSession } from '../../../mesh/datagram/datagram-session.ts';
-import type { Endpoint, Received } from '../../../mesh/datagram/datagram-socket.ts';
-import { createRingLogger, createSimulation, type Simulation } from '../../../runtime/index.ts';
+import type { Received } from '../../../mesh/datagram/datagram-socket.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from '../../runtime/simulator/simulation.ts';
 
 const LATENCY_MS = 5;
 
 export interface Carried {
   readonly bytes: Uint8Array;
-  readonly from: Endpoint;
-  readonly to: Endpoint;
+  readonly from: HostPort;
+  readonly to: HostPort;
 }
 
 export interface DatagramWorld {
@@ -21,13 +23,13 @@ export interface DatagramWorld {
   /** Whether a datagram arrives; all do by default. */
   passes: (datagram: Carried) => boolean;
   /** How the receiver sees the sender: itself by default. */
-  seenAs: (from: Endpoint) => Endpoint;
+  seenAs: (from: HostPort) => HostPort;
   /** Puts bytes into the network as if `from` had sent them. */
   readonly inject: (datagram: Carried) => void;
-  readonly peer: (name: string, at: Endpoint) => Promise<Datagrams>;
+  readonly peer: (name: string, at: HostPort) => Promise<Datagrams>;
 }
 
-const keyOf = ({ host, port }: Endpoint): string => `${host} ${port}`;
+const keyOf = ({ host, port }: HostPort): string => `${host} ${port}`;
 
 export function createDatagramWorld(seed: string): DatagramWorld {
   const simulation = createSimulation(seed);
@@ -70,8 +72,8 @@ export interface LinkEnd {
   readonly got: string[];
 }
 
-export const A: Endpoint = { host: '10.0.0.1', port: 7460 };
-export const B: Endpoint = { host: '10.0.0.2', port: 7460 };
+export const A: HostPort = { host: '10.0.0.1', port: 7460 };
+export const B: HostPort = { host: '10.0.0.2', port: 7460 };
 
 /** Peers `a` at A and `b` at B, with a link between them. */
 export async function linkedPair(world: DatagramWorld): Promise<readonly [LinkEnd, LinkEnd]> {

@@ -4,11 +4,11 @@ import { deepEqual, equal, notEqual, ok } from 'node:assert/strict';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { networkInterfaces } from 'node:os';
+import type { HostPort } from '../../../mesh/links/host-port.ts';
 import { createDatagrams, type Datagrams } from '../../../mesh/datagram/datagrams.ts';
 import type { DatagramSession } from '../../../mesh/datagram/datagram-session.ts';
-import type { DatagramSocket, Endpoint } from '../../../mesh/datagram/datagram-socket.ts';
+import type { DatagramSocket } from '../../../mesh/datagram/datagram-socket.ts';
 import { openUdpSocket } from '../../../mesh/datagram/udp-datagram-socket.ts';
-import { createRingLogger } from '../../../runtime/index.ts';
 import { somePorts } from '../../some-ports.ts';
 import {
   clock,
@@ -21,9 +21,10 @@ import {
   until,
   type TestPeer,
 } from '../libp2p/libp2p-peers.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 const log = createRingLogger(clock, 100);
-const LOOPBACK: Endpoint = { host: '127.0.0.1', port: 0 };
+const LOOPBACK: HostPort = { host: '127.0.0.1', port: 0 };
 const nothing = (): void => undefined;
 
 describe('a UDP socket', () => {
@@ -56,8 +57,8 @@ describe('a UDP socket', () => {
   it(`takes what is sent to any of ${hosts.join(' and ')}, on one port`, async () => {
     for (const wildcard of ['0.0.0.0', '::']) {
       for (const host of hosts) {
-        let arrived!: (from: Endpoint) => void;
-        const came = new Promise<Endpoint>((resolve) => (arrived = resolve));
+        let arrived!: (from: HostPort) => void;
+        const came = new Promise<HostPort>((resolve) => (arrived = resolve));
         const all = (await openUdpSocket(
           { host: wildcard, port: 0 },
           (_bytes, from) => arrived(from),

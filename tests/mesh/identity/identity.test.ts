@@ -23,8 +23,9 @@ import {
   verifyEd25519,
 } from '../../../mesh/index.ts';
 import { joinTranscript } from '../../../mesh/identity/join-transcript.ts';
-import { createRingLogger, createSystemClock } from '../../../runtime/index.ts';
+import { createSystemClock } from '../../../runtime/index.ts';
 import { peerIdOf } from '../../../mesh/libp2p/peer-ids.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 const flipped = (bytes: Uint8Array, at: number): Uint8Array => {
   const copy = Buffer.from(bytes);

@@ -6,11 +6,11 @@ import { connect } from 'node:net';
 import type { Libp2pTransport } from '../../../mesh/libp2p/libp2p-transport.ts';
 import { parseHostPort } from '../../../mesh/libp2p/multiaddrs.ts';
 import { generateIdentity, type TransportHandlers } from '../../../mesh/index.ts';
-import { createRingLogger } from '../../../runtime/index.ts';
 import { frameOf } from '../dedicated/simulated-dedicated.ts';
 import { clock, createTestAuthority, createTestTransport } from './libp2p-peers.ts';
 import { turn, turnUntil } from './rogue.ts';
 import { watchPort, type WatchedPort } from './watched-port.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 describe('the log lane', () => {
   let dialler: Libp2pTransport;

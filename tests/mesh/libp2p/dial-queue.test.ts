@@ -2,7 +2,8 @@
 
 import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { createDialQueue } from '../../../mesh/libp2p/dial-queue.ts';
-import { createSimulation, type Clock } from '../../../runtime/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
+import { createSimulation } from '../../runtime/simulator/simulation.ts';
 
 describe('the dial queue', () => {
   const start = (tookMs: (name: number) => number, count: number, isAnswered = false) => {

@@ -3,7 +3,7 @@
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
 import { DIAL_REASON } from '../../../mesh/index.ts';
-import { createSimulation, SkeinError } from '../../../runtime/index.ts';
+import { SkeinError } from '../../../runtime/index.ts';
 import { firstOpen, within } from '../../../mesh/libp2p/dial-race.ts';
 import { reasonOf, triesText, withTry, type DialTry } from '../../../mesh/libp2p/dial-reasons.ts';
 import {
@@ -19,6 +19,7 @@ import {
   encodeControlMessage,
 } from '../../../mesh/libp2p/control-messages.ts';
 import { createWaitingFrames, WAITING_TIMEOUT_MS } from '../../../mesh/libp2p/waiting-frames.ts';
+import { createSimulation } from '../../runtime/simulator/simulation.ts';
 
 const NOW_MS = 1_000_000;
 

@@ -1,7 +1,8 @@
 // Real peers over libp2p on loopback: joining, talking, noticing, finding each other again.
 
 import { equal, ok } from 'node:assert/strict';
-import { createMemoryAddressBook, generateIdentity } from '../../../mesh/index.ts';
+import { createMemoryAddressBook } from '../memory-address-book.ts';
+import { generateIdentity } from '../../../mesh/index.ts';
 import { SkeinError, formatAddress, type Actor, type ActorRef } from '../../../runtime/index.ts';
 import { somePorts } from '../../some-ports.ts';
 import { ask, createTestAuthority, join, seesAll, startPeer, until } from './libp2p-peers.ts';

@@ -1,10 +1,10 @@
 // Real peers on loopback for tests: an authority, tokens, and meshes over libp2p in one process.
 
+import { createMemoryAddressBook } from '../memory-address-book.ts';
 import {
   askIdentity,
   authorityHash,
   createLibp2pTransport,
-  createMemoryAddressBook,
   createMesh,
   createPeerSigner,
   formatToken,
@@ -32,7 +32,6 @@ import type { Libp2pTransport } from '../../../mesh/libp2p/libp2p-transport.ts';
 import {
   createActorSystem,
   createImmediateDispatcher,
-  createRingLogger,
   createSystemRandom,
   failed,
   ok,
@@ -42,11 +41,11 @@ import {
   type Clock,
   type Logger,
   type Result,
-  type RingLogger,
 } from '../../../runtime/index.ts';
 import { createOwnTime } from '../../own-time.ts';
 import { HANG_MS } from '../../timeouts.ts';
 import { until as poll } from '../../until.ts';
+import { createRingLogger, type RingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 const DAY_MS = 86_400_000;
 const LOOK_AGAIN_MS = 5;

@@ -5,8 +5,9 @@ import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 import { createLibp2pTransport, generateIdentity } from '../../../mesh/index.ts';
 import type { LinkChange, PeerId, Transport } from '../../../mesh/index.ts';
-import { createRingLogger, type Clock } from '../../../runtime/index.ts';
+import type { Clock } from '../../../runtime/index.ts';
 import { clock, createTestAuthority, eventually, random } from './libp2p-peers.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 const HASTE = 20;
 

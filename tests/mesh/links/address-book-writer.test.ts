@@ -1,11 +1,12 @@
 // The address book is written once for many changes, and none is lost when the mesh stops.
 
 import assert from 'node:assert/strict';
-import { createMemoryAddressBook } from '../../../mesh/index.ts';
+import { createMemoryAddressBook } from '../memory-address-book.ts';
 import type { AddressBookEntry } from '../../../mesh/links/address-book.ts';
 import { createAddressBookWriter } from '../../../mesh/links/address-book-writer.ts';
-import { createRingLogger, createSimulation } from '../../../runtime/index.ts';
 import { kill, pass, restart, sees, startWorld } from '../simulated-world.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../runtime/simulator/simulation.ts';
 
 const entryOf = (peer: string, seenMs: number): AddressBookEntry => ({
   peer,

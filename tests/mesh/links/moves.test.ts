@@ -1,7 +1,8 @@
 // Peers that come back at another address, and clusters that do so as a whole, over libp2p on loopback.
 
 import { ok } from 'node:assert/strict';
-import { createMemoryAddressBook, generateIdentity } from '../../../mesh/index.ts';
+import { createMemoryAddressBook } from '../memory-address-book.ts';
+import { generateIdentity } from '../../../mesh/index.ts';
 import type { AddressBook } from '../../../mesh/index.ts';
 import { somePorts } from '../../some-ports.ts';
 import {

@@ -4,9 +4,11 @@ import { deepEqual } from 'node:assert/strict';
 import type { MeshView } from '../../../mesh/mesh-view.ts';
 import { createRemoteRouter } from '../../../mesh/messages/remote-router.ts';
 import type { Lane, Transport } from '../../../mesh/transport.ts';
-import { createActorSystem, createRingLogger, createSimulation } from '../../../runtime/index.ts';
+import { createActorSystem } from '../../../runtime/index.ts';
 import type { Address } from '../../../runtime/index.ts';
 import { snapshotsProtocol, replicaProtocol } from '../../../consensus/replica/replica-protocol.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../runtime/simulator/simulation.ts';
 
 const lanesOf = (paths: readonly string[]): (Lane | undefined)[] => {
   const { clock, random, dispatcher } = createSimulation(1).peer('a');

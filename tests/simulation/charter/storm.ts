@@ -1,6 +1,6 @@
 // The environment of the charter simulation: virtual time, and links that fail or lose, delay and duplicate messages.
 
-import { createEventQueue } from '../../../runtime/simulated-events.ts';
+import { createEventQueue } from '../../runtime/simulator/simulated-events.ts';
 import type { SeededRandom } from '../../../runtime/index.ts';
 
 export interface Storm {

@@ -5,12 +5,13 @@
 // with the seeds of whole peers.
 
 import type { PeerId, Transport } from '../../../mesh/index.ts';
-import type { SimulatedPeer, Simulation } from '../../../runtime/index.ts';
 import { frameKinds, type FrameKind } from './frame-kinds.ts';
 import { createHintMesh } from './hint-mesh.ts';
 import { createPaths, type Paths } from './paths.ts';
 import { createStation, transmit } from './station.ts';
 import type { KindCounter, NetworkCore, Station, Wire } from './stations.ts';
+import type { SimulatedPeer } from '../../runtime/simulator/simulated-peer.ts';
+import type { Simulation } from '../../runtime/simulator/simulation.ts';
 
 /** A link over a path that stays cut is given up after this long. */
 const LINK_TIMEOUT_MS = 15_000;

@@ -1,7 +1,6 @@
 // One mesh simulation: from a seed, through its scenarios, to a report.
 
 import { LAN, WAN, type MeshTiming } from '../../../mesh/timing.ts';
-import type { LogLine } from '../../../runtime/index.ts';
 import type { Wrong } from './judge.ts';
 import { judgeScenario } from './checkers.ts';
 import { form } from './scenarios/arrivals.ts';
@@ -9,6 +8,7 @@ import { meshScenarios, type MeshScenario } from './scenarios/index.ts';
 import { createStage, measured, type Times } from './stage.ts';
 import type { Traffic } from './traffic.ts';
 import { createWorld, type Flaw, type World } from './world.ts';
+import type { LogLine } from '../../runtime/simulator/ring-logger.ts';
 
 export interface MeshRunOptions {
   readonly seed: string | number;

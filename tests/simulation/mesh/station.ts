@@ -9,9 +9,10 @@ import {
   type TransportHandlers,
 } from '../../../mesh/index.ts';
 import { assert, failed, SkeinError } from '../../../runtime/index.ts';
-import type { SimulatedPeer, Timer } from '../../../runtime/index.ts';
+import type { Timer } from '../../../runtime/index.ts';
 import { kindOf } from './frame-kinds.ts';
 import type { NetworkCore, Station, Wire } from './stations.ts';
+import type { SimulatedPeer } from '../../runtime/simulator/simulated-peer.ts';
 
 const lanes: readonly Lane[] = ['control', 'log', 'bulk'];
 

@@ -1,9 +1,10 @@
 // Types shared by the parts of the mesh network: stations, and the links between them.
 
 import type { PeerId, Transport, TransportHandlers } from '../../../mesh/index.ts';
-import type { SimulatedPeer, Simulation } from '../../../runtime/index.ts';
 import type { FrameKind } from './frame-kinds.ts';
 import type { Paths } from './paths.ts';
+import type { SimulatedPeer } from '../../runtime/simulator/simulated-peer.ts';
+import type { Simulation } from '../../runtime/simulator/simulation.ts';
 
 /** One incarnation of a peer, as the network sees it. */
 export interface Station {

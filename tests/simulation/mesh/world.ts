@@ -1,19 +1,22 @@
 // The world of the mesh simulation: meshes (production code from createMesh down) that start and stop on one network in
 // virtual time.
 
-import { createMemoryAddressBook, createMesh } from '../../../mesh/index.ts';
+import { createMemoryAddressBook } from '../../mesh/memory-address-book.ts';
+import { createMesh } from '../../../mesh/index.ts';
 import type { AddressBook, CountingMesh, MeshTiming, PeerId } from '../../../mesh/index.ts';
 import type { MeshOptions } from '../../../mesh/create-mesh.ts';
 import { HINT_TOPIC } from '../../../mesh/mesh-state.ts';
 import type { NodeFacts } from '../../../mesh/mesh.ts';
-import { createActorSystem, createRingLogger, createSimulation } from '../../../runtime/index.ts';
-import type { LogLine, SimulatedPeer, Simulation } from '../../../runtime/index.ts';
+import { createActorSystem } from '../../../runtime/index.ts';
 import { createBeliefs, type Beliefs, type StampKind } from './beliefs.ts';
 import { createFastSigner } from './fast-signer.ts';
 import { createJudge } from '../verdict.ts';
 import type { Check, Judge } from './judge.ts';
 import { createMeshNetwork, type MeshNetwork } from './network.ts';
 import { addressOf, peerIdsOf } from './peer-names.ts';
+import { createRingLogger, type LogLine } from '../../runtime/simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from '../../runtime/simulator/simulation.ts';
+import type { SimulatedPeer } from '../../runtime/simulator/simulated-peer.ts';
 
 /** What a mesh is made of; a planted bug changes some of it. */
 export type MeshParts = Pick<

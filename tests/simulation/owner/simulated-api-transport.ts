@@ -18,10 +18,10 @@ import {
 } from '../../../cli/client/api-transport.ts';
 import { zoneOfServerName } from '../../../cli/client/zones/zone-choice.ts';
 import type { PeerAccess } from '../../../cli/client/kubeconfig/kubeconfig.ts';
-import { createRingLogger } from '../../../runtime/index.ts';
 import { admin } from '../api-client.ts';
 import type { Life } from '../cluster.ts';
 import type { OwnerWorld } from './world.ts';
+import { createRingLogger } from '../../runtime/simulator/ring-logger.ts';
 
 const LATENCY_MS = 1;
 /** How soon a client notices that its peer's process has ended. */

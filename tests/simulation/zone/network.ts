@@ -1,9 +1,10 @@
 // The network of a simulated zone: it delays, reorders, loses and duplicates messages, and partitions in one or both
 // directions.
 
-import type { SeededRandom, Simulation } from '../../../runtime/index.ts';
+import type { SeededRandom } from '../../../runtime/index.ts';
 import { ENVELOPE_LIMIT_BYTES } from '../../../mesh/messages/envelope.ts';
 import { bytesIn, copyOf, isOfRaft } from './wire.ts';
+import type { Simulation } from '../../runtime/simulator/simulation.ts';
 
 /** A message that comes twice comes again within so long. */
 const latestDuplicateMs = 300;

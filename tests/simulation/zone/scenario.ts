@@ -6,7 +6,6 @@ import { replicaDependencies } from '../../../consensus/replica/replica-dependen
 import type { ReplicaDependencies } from '../../../consensus/replica/replica-dependencies.ts';
 import type { ReplicaId } from '../../../consensus/raft/types.ts';
 import type { Applied, StateMachine } from '../../../consensus/store/state-machine.ts';
-import { createSimulation, type LogLine } from '../../../runtime/index.ts';
 import { checkHistory } from '../../linearizability/checker.ts';
 import { keyed } from '../../linearizability/model.ts';
 import { registerModel } from '../../linearizability/register-model.ts';
@@ -24,6 +23,8 @@ import { startZoneStorm } from './storm.ts';
 import { judgeRecovered, recoverZone } from './recovery.ts';
 import { createWatchers, type Watchers } from './watchers.ts';
 import { createZoneOf, type Zone } from './zone.ts';
+import { createSimulation } from '../../runtime/simulator/simulation.ts';
+import type { LogLine } from '../../runtime/simulator/ring-logger.ts';
 
 const foundWithinMs = 10_000;
 const lastRequestsMs = 3_000;

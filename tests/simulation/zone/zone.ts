@@ -7,13 +7,16 @@ import { isFenced } from '../../../consensus/replica/fence.ts';
 import { openZoneLog, type ZoneLog } from '../../../consensus/replica/open-zone-log.ts';
 import type { ReplicaDependencies } from '../../../consensus/replica/replica-dependencies.ts';
 import { isDiskFull, type Disk } from '../../../consensus/log/disk.ts';
-import { createActorSystem, createRingLogger, parseAddress } from '../../../runtime/index.ts';
-import type { ActorSystem, LogLine, SimulatedPeer, Simulation } from '../../../runtime/index.ts';
+import { createActorSystem, parseAddress } from '../../../runtime/index.ts';
+import type { ActorSystem } from '../../../runtime/index.ts';
 import { createSimulatedDisk, type SimulatedDisk } from '../simulated-disk.ts';
 import type { Judge } from './judge.ts';
 import { createZoneNetwork, type ZoneNetwork } from './network.ts';
 import type { Plan } from './plan.ts';
 import { withRefs } from './wire.ts';
+import { createRingLogger, type LogLine } from '../../runtime/simulator/ring-logger.ts';
+import type { SimulatedPeer } from '../../runtime/simulator/simulated-peer.ts';
+import type { Simulation } from '../../runtime/simulator/simulation.ts';
 
 /** Failure detection is this many times faster than in production, because storms are short. */
 const deathHaste = 8;
@@ -189,7 +192,6 @@ export function createZoneOf(options: ZoneOptions): Zone {
         if (!isSent) judge.say('failures', `${name} sends ${to} more than the mesh carries`);
         return isSent;
       },
-      watch: () => () => {},
     });
     return system;
   };

@@ -1,12 +1,12 @@
 // One seeded run of several zones: they federate, share a namespace, go through a storm, heal, and are checked.
 
-import type { LogLine } from '../../../runtime/index.ts';
 import { call, type ApiCall } from '../api-client.ts';
 import { createJudge, type Wrong } from '../verdict.ts';
 import { raiseZones, type TiedZones } from '../federated-zones.ts';
 import { startZoneClients } from './zone-clients.ts';
 import { judgeNotes, unmetOf, watchRecovery, watchZones, type ZoneCheck } from './zone-judges.ts';
 import { startZoneStorm } from './zone-storm.ts';
+import type { LogLine } from '../../runtime/simulator/ring-logger.ts';
 
 /** Virtual times, ms. */
 const HEAL_MS = 600_000;

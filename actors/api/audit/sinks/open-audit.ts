@@ -1,7 +1,13 @@
 // Opens the audit log that a peer was started with: its policy, and the sinks for its events.
 
 import { readFileSync } from 'node:fs';
-import { asSkeinError, SkeinError, type Clock, type Logger } from '../../../../runtime/index.ts';
+import {
+  asSkeinError,
+  SkeinError,
+  unwrap,
+  type Clock,
+  type Logger,
+} from '../../../../runtime/index.ts';
 import { parseAuditPolicy } from '../audit-policy.ts';
 import type { AuditRecorder } from '../audit-trail.ts';
 import { createAuditFile, type AuditFileOptions } from './audit-file.ts';
@@ -32,9 +38,7 @@ export function openAudit(
   log: Logger,
 ): AuditRecorder & { readonly close: () => Promise<void> } {
   const parsed = read(policy, (path) => {
-    const found = parseAuditPolicy(readFileSync(path, 'utf8'));
-    if (!found.ok) throw found.error;
-    return found.value;
+    return unwrap(parseAuditPolicy(readFileSync(path, 'utf8')));
   });
   const sinks = [
     ...(file === undefined ? [] : [read(file.path, () => createAuditFile(file, clock, log))]),

@@ -3,6 +3,7 @@
 //   element   f:NAME a field or map key, k:{JSON} an item by its keys, v:JSON an item by its value, i:N by its place
 //   member    the path that ends here is in the set; FieldsV1 says so with "." where there is more below
 
+import { parseJson } from '../../../../runtime/index.ts';
 import { memoized } from '../../../values/bounded-cache.ts';
 
 /** Immutable, so parts can be shared. */
@@ -199,26 +200,18 @@ const canonicalElement = memoized((key: string): string | undefined => {
     case 'i:':
       return /^\d{1,9}$/.test(rest) ? key : undefined;
     case 'k:': {
-      const keys = parsed(rest);
+      const keys = parseJson(rest);
       if (typeof keys !== 'object' || keys === null || Array.isArray(keys)) return undefined;
       return keyElement(Object.entries(keys));
     }
     case 'v:': {
-      const value = parsed(rest);
+      const value = parseJson(rest);
       return value === undefined ? undefined : valueElement(value);
     }
     default:
       return undefined;
   }
 });
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
 
 /** Cached, since a new string must be hashed before it can be a key. */
 export const fieldElement = memoized((name: string): string => `f:${name}`);

@@ -68,11 +68,9 @@ const ofSchemas = new WeakMap<StructuralSchema, FieldType>();
 
 /** `isWhole` is true if the schema's values are resources, with metadata. */
 function typeOfStructure(schema: StructuralSchema, isWhole = isResource(schema)): FieldType {
-  const known = ofSchemas.get(schema);
-  if (known !== undefined) return known;
-  const type = schema.type === 'array' ? typeOfList(schema) : typeOfObject(schema, isWhole);
-  ofSchemas.set(schema, type);
-  return type;
+  return ofSchemas.getOrInsertComputed(schema, () =>
+    schema.type === 'array' ? typeOfList(schema) : typeOfObject(schema, isWhole),
+  );
 }
 
 function typeOfList(schema: StructuralSchema): FieldType {
@@ -140,12 +138,10 @@ const METADATA_TYPE: FieldType = {
 };
 
 function typeOfField(name: string, field: SchemaField): FieldType {
-  const known = ofFields.get(field);
-  if (known !== undefined) return known;
-  const alwaysThere = field.required || ALWAYS_THERE.has(name);
-  const type = { ...shapeOf(field), alwaysThere };
-  ofFields.set(field, type);
-  return type;
+  return ofFields.getOrInsertComputed(field, () => {
+    const alwaysThere = field.required || ALWAYS_THERE.has(name);
+    return { ...shapeOf(field), alwaysThere };
+  });
 }
 
 function shapeOf(field: SchemaField): FieldType {
@@ -196,9 +192,7 @@ export function itemsByElement(
   for (const item of list) {
     const found = itemElement(type, item);
     if (!('element' in found)) continue;
-    const same = items.get(found.element);
-    if (same === undefined) items.set(found.element, [item]);
-    else same.push(item);
+    items.getOrInsert(found.element, []).push(item);
   }
   return items;
 }

@@ -1,6 +1,6 @@
 // Moves objects from client-side to server-side apply: reads and updates kubectl's last-applied annotation.
 
-import { isObject } from '../../../../runtime/index.ts';
+import { isObject, parseJson } from '../../../../runtime/index.ts';
 import type { JsonObject } from '../../request/json-object.ts';
 import { difference, EMPTY, isEmpty, type FieldSet } from './field-set.ts';
 import type { FieldType } from './field-type.ts';
@@ -31,12 +31,8 @@ export function copyWarnings(object: unknown): readonly string[] {
 /** The configuration of the last client-side apply. */
 export function lastAppliedOf(object: unknown): JsonObject | undefined {
   const text = annotationsOf(object)[ANNOTATION];
-  try {
-    const last: unknown = typeof text === 'string' ? JSON.parse(text) : undefined;
-    return isObject(last) ? last : undefined;
-  } catch {
-    return undefined;
-  }
+  const last = typeof text === 'string' ? parseJson(text) : undefined;
+  return isObject(last) ? last : undefined;
 }
 
 function allowed(live: unknown, type: FieldType): FieldSet {

@@ -2,7 +2,7 @@
 
 import { Readable, type Writable } from 'node:stream';
 import { Client, credentials, Metadata, status, type ServiceError } from '@grpc/grpc-js';
-import protobuf from 'protobufjs/light.js';
+import { protobufCodec } from '../protobuf-codec.ts';
 import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { OpenBlob } from '../../../objects/images/engine-content.ts';
 import { RECONNECT } from './cri-client.ts';
@@ -21,7 +21,7 @@ const labels = (id: number) => ({ keyType: 'string', ...text(id) }) as protobuf.
 const number = (id: number) => ({ type: 'int64', id });
 
 /** The subset of containerd.services.*.v1 that is used here. */
-const root = protobuf.Root.fromJSON({
+const MESSAGES = {
   nested: {
     Empty: { fields: {} },
     ByDigest: { fields: { digest: text(1) } },
@@ -64,7 +64,9 @@ const root = protobuf.Root.fromJSON({
     Mount: { fields: { type: text(1), source: text(2), options: texts(4) } },
     Mounts: { fields: { mounts: { rule: 'repeated', type: 'Mount', id: 1 } } },
   },
-});
+};
+
+const { encode, decode } = protobufCodec(MESSAGES, { longs: Number, defaults: true });
 
 const CALLS = {
   server: ['introspection.v1.Introspection/Server', 'Empty', 'Server'],
@@ -104,15 +106,6 @@ export interface ContainerdClient {
   readonly write: (blob: ContentBlob, lease?: string) => Promise<Result<void>>;
   readonly close: () => void;
 }
-
-const encode = (type: string, value: object): Buffer => {
-  const found = root.lookupType(type);
-  return Buffer.from(found.encode(found.fromObject(value)).finish());
-};
-const decode = (type: string, bytes: Uint8Array): unknown => {
-  const found = root.lookupType(type);
-  return found.toObject(found.decode(bytes), { longs: Number, defaults: true });
-};
 
 export function createContainerdClient(socket: string): ContainerdClient {
   const client = new Client(`unix://${socket}`, credentials.createInsecure(), {

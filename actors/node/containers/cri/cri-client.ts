@@ -1,7 +1,7 @@
 // The client for CRI v1 over a container engine's unix socket. Every call has a timeout.
 
 import { Client, credentials, status, type ServiceError } from '@grpc/grpc-js';
-import protobuf from 'protobufjs/light.js';
+import { protobufCodec } from '../protobuf-codec.ts';
 import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { CRI_CALLS, CRI_MESSAGES, type CriCalls } from './messages.generated.ts';
 
@@ -50,20 +50,13 @@ export const RECONNECT = {
   'grpc.max_reconnect_backoff_ms': 1_000,
 } as const;
 
-const root = protobuf.Root.fromJSON({ nested: CRI_MESSAGES });
-
 /** Converts 64-bit numbers to JavaScript's: times in nanoseconds lose less than a microsecond. */
 const READING = { longs: Number, enums: String, defaults: true } as const;
 
-export const encodeCri = (message: string, value: object): Buffer => {
-  const type = root.lookupType(message);
-  return Buffer.from(type.encode(type.fromObject(value)).finish());
-};
-
-export const decodeCri = (message: string, bytes: Uint8Array): unknown => {
-  const type = root.lookupType(message);
-  return type.toObject(type.decode(bytes), READING);
-};
+export const { encode: encodeCri, decode: decodeCri } = protobufCodec(
+  { nested: CRI_MESSAGES },
+  READING,
+);
 
 const asIs = (bytes: Buffer): Buffer => bytes;
 

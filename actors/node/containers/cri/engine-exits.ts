@@ -1,7 +1,7 @@
 // Listens for exited containers: by containerd's own events, or by those of CRI.
 
 import protobuf from 'protobufjs/light.js';
-import type { SkeinError } from '../../../../runtime/index.ts';
+import { orUndefined, type SkeinError } from '../../../../runtime/index.ts';
 import { decodeCri, type CriClient, type EngineListening } from './cri-client.ts';
 import type { ContainerEventResponse } from './messages.generated.ts';
 
@@ -93,9 +93,5 @@ export function listenForExits(client: CriClient, listening: ExitListening): () 
 
 /** An unreadable event is ignored, because the next complete listing finds the exit. */
 function readExit({ read }: Source, message: Uint8Array): string | undefined {
-  try {
-    return read(message);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => read(message));
 }

@@ -13,6 +13,7 @@ import {
   failed,
   ok,
   SkeinError,
+  unwrap,
   type Result,
 } from '../../../../runtime/index.ts';
 import type { ImageMount } from '../driver/container-config.ts';
@@ -60,7 +61,7 @@ export function createImageViews(options: ImageViewOptions): ImageViews {
     const parent = await layersOf(client, image);
     const made = await containerd.call('view', { ...snapshot, parent, labels: GC_ROOT_LABEL });
     const isKnown = !made.ok && made.error.code === 'already-exists';
-    const view = valueOf(isKnown ? await containerd.call('mounts', snapshot) : made);
+    const view = unwrap(isKnown ? await containerd.call('mounts', snapshot) : made);
     await mountSnapshot((view as { readonly mounts: readonly SnapshotMount[] }).mounts, root);
     return root;
   };
@@ -107,7 +108,7 @@ async function partOf(root: string, subPath: string): Promise<string> {
 
 /** The snapshotter that unpacks pulled images. Its name is taken from the name of its directory. */
 async function snapshotterOf({ call }: Pick<CriClient, 'call'>): Promise<string> {
-  const [first] = valueOf(await call('ImageFsInfo', {})).imageFilesystems;
+  const [first] = unwrap(await call('ImageFsInfo', {})).imageFilesystems;
   const path = first?.fsId?.mountpoint ?? '';
   const [, name] = /io\.containerd\.snapshotter\.v1\.([^/]+)$/.exec(path) ?? [];
   if (name !== undefined) return name;
@@ -117,18 +118,13 @@ async function snapshotterOf({ call }: Pick<CriClient, 'call'>): Promise<string>
 
 /** The name of the snapshot that has all layers of an image. */
 async function layersOf({ call }: Pick<CriClient, 'call'>, image: string): Promise<string> {
-  const response = valueOf(await call('ImageStatus', { image: { image }, verbose: true }));
+  const response = unwrap(await call('ImageStatus', { image: { image }, verbose: true }));
   if (response.image === null) throw new SkeinError('not-found', 'it has been removed');
   const { chainID = '' } = JSON.parse(response.info['info'] ?? '{}') as {
     readonly chainID?: string;
   };
   if (chainID === '') throw new SkeinError('invalid', 'it has no file system layers');
   return chainID;
-}
-
-function valueOf<T>(result: Result<T>): T {
-  if (!result.ok) throw result.error;
-  return result.value;
 }
 
 function ignoreMissing(error: NodeJS.ErrnoException): undefined {

@@ -1,6 +1,7 @@
 // Builds the CRI v1 configuration of a pod's sandbox, and reads it back from an engine after a restart. Pure.
 
 import { join } from 'node:path';
+import { orUndefined } from '../../../../runtime/index.ts';
 import type { HostPort, PodConfig } from '../driver/pod-config.ts';
 import type { Given } from './cri-client.ts';
 import type {
@@ -95,9 +96,5 @@ export const groupsPolicy = ({ security }: PodConfig): SupplementalGroupsPolicy 
 
 /** Undefined for a sandbox that this program did not create, or whose annotation was damaged. */
 export function podConfigOf(annotations: Readonly<Record<string, string>>): PodConfig | undefined {
-  try {
-    return JSON.parse(annotations[CONFIG_ANNOTATION] ?? '') as PodConfig;
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => JSON.parse(annotations[CONFIG_ANNOTATION] ?? '') as PodConfig);
 }

@@ -17,7 +17,7 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
-import type { Logger } from '../../../../runtime/index.ts';
+import { orUndefined, type Logger } from '../../../../runtime/index.ts';
 import type { ContainerStatus } from '../driver/container-driver.ts';
 import type { PodConfig } from '../driver/pod-config.ts';
 import { podLogDirectory } from './sandbox-config.ts';
@@ -48,11 +48,7 @@ export interface PodLogDirectories {
 
 /** Undefined if the path is missing or not a link. */
 function targetOf(path: string): string | undefined {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => readlinkSync(path));
 }
 
 function entriesOf(directory: string): readonly string[] {

@@ -3,7 +3,7 @@
 //   prepare --> recorded --> each driver prepares --> recorded with the CDI names
 //   release --> no pod left? --> each driver unprepares --> record deleted
 
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { claimNameFor, claimUses, podClaims } from '../../../kinds/pod/device-claims.ts';
 
@@ -27,7 +27,7 @@ export interface NodeDevices extends PodDevices {
   readonly close: () => void;
 }
 
-const refused = (message: string): Result<never> => failed(new SkeinError('unavailable', message));
+const refused = (message: string): Result<never> => failedWith('unavailable', message);
 
 export function createNodeDevices(options: NodeDevicesOptions): NodeDevices {
   const { objects, records, plugins } = options;

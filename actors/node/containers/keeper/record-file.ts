@@ -11,12 +11,13 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import { flushPathSync, orUndefined } from '../../../../runtime/index.ts';
 
 /** Replaces `path`. When this returns, the record survives a crash of the machine. */
 export function writeRecord(path: string, value: unknown): void {
   const temporary = writeTemporary(path, value);
   renameSync(temporary, path);
-  syncDirectory(dirname(path));
+  flushPathSync(dirname(path));
 }
 
 /** Creates `path` with its content atomically; false when it exists. So only one of several processes succeeds. */
@@ -30,7 +31,7 @@ export function claimRecord(path: string, value: unknown): boolean {
   } finally {
     unlinkSync(temporary);
   }
-  syncDirectory(dirname(path));
+  flushPathSync(dirname(path));
   return true;
 }
 
@@ -49,11 +50,7 @@ export function readRecord(path: string): unknown {
 
 /** Like `readRecord`, but a damaged file counts as missing. */
 export function readRecordIfWhole(path: string): unknown {
-  try {
-    return readRecord(path);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => readRecord(path));
 }
 
 function writeTemporary(path: string, value: unknown): string {
@@ -67,13 +64,4 @@ function writeTemporary(path: string, value: unknown): string {
     closeSync(file);
   }
   return temporary;
-}
-
-function syncDirectory(path: string): void {
-  const directory = openSync(path, 'r');
-  try {
-    fsyncSync(directory);
-  } finally {
-    closeSync(directory);
-  }
 }

@@ -5,7 +5,7 @@
 
 import type { Container, EnvFromSource, EnvVar } from 'kubernetes-types/core/v1.d.ts';
 import { closed, isClosed } from '../../../objects/store/sealing/closed-secret.ts';
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failed, failedWith, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { addressesOf, type PodSandbox, type ServedPort } from '../driver/container-driver.ts';
@@ -144,7 +144,7 @@ function settingsIn(
 const decoded = (kind: 'ConfigMap' | 'Secret', value: string): string =>
   kind === 'Secret' ? Buffer.from(value, 'base64').toString() : value;
 
-const notFound = (message: string): Result<never> => failed(new SkeinError('not-found', message));
+const notFound = (message: string): Result<never> => failedWith('not-found', message);
 
 /** Printable and without `=`; other names cannot be used and are skipped. */
 const isVariableName = (name: string): boolean => /^[ -<>-~]+$/.test(name);

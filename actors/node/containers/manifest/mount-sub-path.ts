@@ -1,7 +1,7 @@
 // Resolves a volume mount's `subPath` or `subPathExpr`. Pure.
 
 import type { Container, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { containerVariables, type PodContext } from './container-environment.ts';
 import { expandVariables } from './variable-expansion.ts';
@@ -9,7 +9,7 @@ import { expandVariables } from './variable-expansion.ts';
 /** Linux's PATH_MAX. */
 const PATH_LIMIT = 4_096;
 
-const invalid = (message: string): Result<never> => failed(new SkeinError('invalid', message));
+const invalid = (message: string): Result<never> => failedWith('invalid', message);
 
 /** Empty for the whole volume. An unknown variable is an error, since nobody wants a directory named `$(NAME)`. */
 export type SubPathOf = (mount: VolumeMount) => Result<string>;

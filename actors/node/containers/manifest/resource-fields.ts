@@ -1,7 +1,7 @@
 // A container's requests and limits in the downward API, such as `limits.memory`, in units of a divisor. Pure.
 
 import type { Container, ResourceFieldSelector } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { parseQuantity } from '../../../values/quantity.ts';
 import { specOf } from '../pod/pod-state.ts';
@@ -50,4 +50,4 @@ function amountOf(
 
 const roundedUp = (amount: bigint, by: bigint): bigint => (amount + by - 1n) / by;
 
-const invalid = (message: string): Result<never> => failed(new SkeinError('invalid', message));
+const invalid = (message: string): Result<never> => failedWith('invalid', message);

@@ -217,9 +217,10 @@ const specsByName = new WeakMap<Stored<'Pod'>, ReadonlyMap<string, Container>>()
 
 /** A container's spec by name. Uses an index, because every decision looks up every container. */
 export function specOf(pod: Stored<'Pod'>, name: string): Container | undefined {
-  const specs =
-    specsByName.get(pod) ?? new Map(containersOf(pod).map(({ spec }) => [spec.name, spec]));
-  specsByName.set(pod, specs);
+  const specs = specsByName.getOrInsertComputed(
+    pod,
+    () => new Map(containersOf(pod).map(({ spec }) => [spec.name, spec])),
+  );
   return specs.get(name);
 }
 

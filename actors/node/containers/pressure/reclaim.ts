@@ -89,10 +89,7 @@ const uidOf = ({ metadata }: Stored<'Pod'>): string => metadata.uid;
 async function usageByPod({
   driver,
 }: ReclaimDependencies): Promise<ReadonlyMap<string, readonly ContainerUsage[]>> {
-  const found = new Map<string, ContainerUsage[]>();
-  for (const usage of await driver.usage()) {
-    found.set(usage.podUid, [...(found.get(usage.podUid) ?? []), usage]);
-  }
+  const found = Map.groupBy(await driver.usage(), (usage) => usage.podUid);
   return found;
 }
 

@@ -32,11 +32,6 @@ export function formatAddress(address: number): string {
   return [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join('.');
 }
 
-/** The node's own address, which is the first of its range. */
-export function nodeAddressOf(range: AddressRange): string {
-  return formatAddress(range.first + 1);
-}
-
 /**
  * The next free address after `after`, wrapping around, so that a released address is reused as late as possible.
  * Undefined when all addresses are taken. The last address, usually for broadcasts, is never used.

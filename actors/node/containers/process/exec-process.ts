@@ -3,6 +3,7 @@
 import { spawn, type ChildProcess, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { constants } from 'node:os';
 import { PassThrough, type Readable } from 'node:stream';
+import type { PodUser } from '../volumes/volume-disk.ts';
 import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import type { ExecOptions, ExecSession } from '../../../objects/containers/pod-streams.ts';
 import { enterCgroup } from '../keeper/cgroup.ts';
@@ -16,7 +17,6 @@ import {
   resizeTerminal,
 } from '../keeper/script-terminal.ts';
 import { ROOT_VARIABLE } from './mount-links.ts';
-import type { UserIds } from './pod-user.ts';
 
 /**
  * Spawning blocks until the child has entered its working directory. A directory in a volume may be on a hung disk, so
@@ -43,7 +43,7 @@ function bufferOutput(output: Readable): Readable {
 export function execProcess(
   config: ProcessConfig,
   variables: Readonly<Record<string, string>>,
-  user: UserIds | undefined,
+  user: PodUser | undefined,
   options: ExecOptions,
 ): Result<ExecSession> {
   if (options.command.length === 0) {

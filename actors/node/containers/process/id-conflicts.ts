@@ -1,7 +1,8 @@
 // Keeps a process from taking a user or group that gives access to another namespace or to the machine. Pure.
 
+import type { PodUser } from '../volumes/volume-disk.ts';
 import type { ProcessRights } from '../keeper/keeper-protocol.ts';
-import { isDerivedId, type UserIds } from './pod-user.ts';
+import { isDerivedId } from './pod-user.ts';
 
 /** Distributions create the groups of devices and services below this id. */
 const FIRST_ORDINARY_ID = 1_000;
@@ -22,7 +23,7 @@ export const privilegedGroupsIn = (text: string): ReadonlyMap<number, string> =>
 
 export interface IdOwners {
   /** The user that the driver chose for this pod. */
-  readonly own: UserIds;
+  readonly own: PodUser;
   /** The rights of the containers that pods of other namespaces have on this machine. */
   readonly others: readonly ProcessRights[];
   readonly privilegedGroups: ReadonlyMap<number, string>;

@@ -1,6 +1,7 @@
 // One pod of the `process` driver, as this peer sees it: its files on disk, and the connection to its keeper.
 
 import { setTimeout } from 'node:timers/promises';
+import type { PodUser } from '../volumes/volume-disk.ts';
 import { asSkeinError, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Logger, Result } from '../../../../runtime/index.ts';
 import { programOf, type ContainerConfig } from '../driver/container-config.ts';
@@ -19,7 +20,6 @@ import { findKeeper, launchKeeper } from './keeper-launcher.ts';
 import { withOwnNode } from './own-node.ts';
 import { linkedDirectory, makeLinks, ROOT_VARIABLE, type MountLinks } from './mount-links.ts';
 import { statusOf, type PodDirectory, type PodRecord } from './pod-directory.ts';
-import type { UserIds } from './pod-user.ts';
 
 /** The part of a ProcessConfig that confines the process. */
 export type Confinement = Pick<ProcessConfig, 'group' | 'oomScoreAdjust' | 'rights'>;
@@ -35,7 +35,7 @@ export interface KeeperPod {
   /** The pod's directory. */
   readonly path: string;
   readonly sandbox: () => PodSandbox;
-  readonly user: () => UserIds | undefined;
+  readonly user: () => PodUser | undefined;
   /** The users and groups of the pod's containers, including containers that have exited. */
   readonly rights: () => readonly ProcessRights[];
   readonly statuses: () => readonly ContainerStatus[];

@@ -9,6 +9,7 @@
 import { chmodSync, chownSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { PodUser } from '../volumes/volume-disk.ts';
 import type { PodConfig } from '../driver/pod-config.ts';
 import type { ContainerExit, ContainerStatus, ServedPort } from '../driver/container-driver.ts';
 import { INSTANCES } from '../keeper/instances.ts';
@@ -16,7 +17,6 @@ import type { KeeperConfig, ProcessConfig } from '../keeper/keeper-protocol.ts';
 import { containerId, KEEPER_CONFIG } from '../keeper/pod-files.ts';
 import { readRecord, readRecordIfWhole, writeRecord } from '../keeper/record-file.ts';
 import { handOverAll, handOverTo, type LogInbox } from '../../../objects/logs/log-inbox.ts';
-import type { UserIds } from './pod-user.ts';
 
 /** The contents of `pod.json`. */
 export interface PodRecord {
@@ -25,7 +25,7 @@ export interface PodRecord {
   readonly address: string;
   readonly ports: readonly ServedPort[];
   readonly createdAtMs: number;
-  readonly user?: UserIds;
+  readonly user?: PodUser;
 }
 
 export interface PodDirectory {

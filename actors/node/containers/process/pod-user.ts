@@ -1,21 +1,17 @@
 // Chooses the user that a pod's processes run as.
 
 import { readFileSync } from 'node:fs';
-
-export interface UserIds {
-  readonly uid: number;
-  readonly gid: number;
-}
+import type { PodUser } from '../volumes/volume-disk.ts';
 
 /**
  * `derived`: a separate user for each pod, so that pods cannot affect each other. `nobody`: one user for all. `own`:
  * the peer's user. Without root only `own` is possible.
  */
-export type PodUsers = 'derived' | 'nobody' | 'own' | UserIds;
+export type PodUsers = 'derived' | 'nobody' | 'own' | PodUser;
 
 /** Far above the users of any machine, and below the range that systemd uses for containers. */
 const DERIVED_BASE = 400_000_000;
-const NOBODY: UserIds = { uid: 65_534, gid: 65_534 };
+const NOBODY: PodUser = { uid: 65_534, gid: 65_534 };
 
 export const isDerivedId = (id: number): boolean =>
   id >= DERIVED_BASE && id < DERIVED_BASE + 2 ** 24;
@@ -27,7 +23,7 @@ export function defaultPodUsers(): PodUsers {
 }
 
 /** Undefined for the peer's own user. `index` must be unique among the pods of this machine, and below 2^24. */
-export function userOf(users: PodUsers, index: number): UserIds | undefined {
+export function userOf(users: PodUsers, index: number): PodUser | undefined {
   if (users === 'own') return undefined;
   if (users === 'nobody') return NOBODY;
   if (users === 'derived') return { uid: DERIVED_BASE + index, gid: DERIVED_BASE + index };

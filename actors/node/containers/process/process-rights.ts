@@ -4,9 +4,9 @@
 // rights, this is only reported once: most of these settings are precautions of images, and a process that is not root
 // has few of these rights anyway.
 
+import type { PodUser } from '../volumes/volume-disk.ts';
 import type { ContainerSecurity } from '../driver/container-config.ts';
 import type { ProcessRights } from '../keeper/keeper-protocol.ts';
-import type { UserIds } from './pod-user.ts';
 
 export interface GrantedRights {
   readonly rights: ProcessRights;
@@ -26,7 +26,7 @@ const NEEDLESS = 'SYS_PTRACE';
  */
 export function rightsOf(
   security: ContainerSecurity,
-  podUser: UserIds | undefined,
+  podUser: PodUser | undefined,
 ): GrantedRights | string {
   const { user, group, supplementalGroups = [], addedCapabilities = [] } = security;
   const [asked] = [

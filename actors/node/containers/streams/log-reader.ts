@@ -3,6 +3,7 @@
 import { watch, type FSWatcher } from 'node:fs';
 import { open, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { orUndefined } from '../../../../runtime/index.ts';
 import { parseCriLine, type CriLine } from '../../../objects/logs/cri-log.ts';
 import { createLineAssembler } from '../../../objects/logs/line-assembler.ts';
 import { filesOfLog, newestNumber } from '../../../objects/logs/rotated-files.ts';
@@ -245,11 +246,7 @@ function watchDirectory(path: string): Changes {
 
 /** Undefined if the user has reached the limit of inotify watches. The log is then checked regularly instead. */
 function tryToWatch(directory: string, changed: () => void): FSWatcher | undefined {
-  try {
-    return watch(directory, { persistent: false }, changed);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => watch(directory, { persistent: false }, changed));
 }
 
 async function openIfThere(path: string): Promise<FileHandle | undefined> {

@@ -160,8 +160,7 @@ export function createAttachedVolumes(
       placed.set(volume.id, attachedPath);
     }
     if (perPod === undefined) return ok(attachedPath);
-    const mine = opened.get(volume.id) ?? new Map<string, AttachedPath>();
-    opened.set(volume.id, mine);
+    const mine = opened.getOrInsertComputed(volume.id, () => new Map<string, AttachedPath>());
     const key = `${user.podUid}/${user.name}`;
     const known = mine.get(key);
     if (known !== undefined) return ok(known);

@@ -1,7 +1,7 @@
 // Plans a claim's local directory as a pod's volume. Pure.
 
 import type { Volume } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { claimNameOf, isBoundTo } from '../../../objects/storage/volume-claims.ts';
 import type { VolumeDependencies } from './volume-file.ts';
@@ -29,38 +29,39 @@ export function boundClaim(
   const namespace = pod.metadata.namespace;
   const name = claimNameOf(pod, volume)!;
   const claim = objects.get('PersistentVolumeClaim', namespace, name);
-  if (claim === undefined) return refuse('not-found', `persistentvolumeclaim "${name}" not found`);
+  if (claim === undefined)
+    return failedWith('not-found', `persistentvolumeclaim "${name}" not found`);
   if (volume.ephemeral !== undefined && !isOwnedBy(claim, pod)) {
     const message = `PVC ${namespace}/${name} was not created for pod ${namespace}/${pod.metadata.name} (pod is not owner)`;
-    return refuse('conflict', message);
+    return failedWith('conflict', message);
   }
   const volumeName = claim.spec?.volumeName ?? '';
   if (claim.status?.phase !== 'Bound' || volumeName === '') {
-    return refuse('not-found', `persistentvolumeclaim "${name}" is not bound to a volume yet`);
+    return failedWith('not-found', `persistentvolumeclaim "${name}" is not bound to a volume yet`);
   }
   const found = objects.get('PersistentVolume', '', volumeName);
   if (found === undefined || !isBoundTo(found, claim)) {
-    return refuse(
+    return failedWith(
       'not-found',
       `persistentvolume "${volumeName}" does not exist or is not bound to claim "${name}"`,
     );
   }
   const refusal = moveRefusal(found, pod);
-  return refusal === undefined ? ok({ claim, volume: found }) : refuse('conflict', refusal);
+  return refusal === undefined ? ok({ claim, volume: found }) : failedWith('conflict', refusal);
 }
 
 /** A volume that is a directory of this machine already. Errors: unsupported. */
 export function claimPlan(volume: Volume, { volume: found }: BoundClaim): Result<ClaimPlan> {
   const name = found.metadata.name;
   if (found.spec?.volumeMode === 'Block') {
-    return refuse(
+    return failedWith(
       'unsupported',
       `"${name}" has volumeMode Block, which needs a peer that runs as root, and a local path below /dev`,
     );
   }
   const path = found.spec?.local?.path ?? found.spec?.hostPath?.path;
   if (path === undefined) {
-    return refuse('unsupported', `volume "${name}" is of a type that no node can mount`);
+    return failedWith('unsupported', `volume "${name}" is of a type that no node can mount`);
   }
   const isReadOnly = volume.persistentVolumeClaim?.readOnly === true;
   // A pod that mounts the volume read-only does not take ownership of the files.
@@ -74,6 +75,3 @@ export function claimPlan(volume: Volume, { volume: found }: BoundClaim): Result
 
 const isOwnedBy = ({ metadata }: Stored<'PersistentVolumeClaim'>, pod: Stored<'Pod'>): boolean =>
   metadata.ownerReferences?.some(({ uid }) => uid === pod.metadata.uid) === true;
-
-const refuse = (code: 'not-found' | 'conflict' | 'unsupported', message: string): Result<never> =>
-  failed(new SkeinError(code, message));

@@ -1,7 +1,7 @@
 // Turns keys and values into files, for ConfigMap and Secret volumes. Pure.
 
 import type { KeyToPath } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../../runtime/index.ts';
 import { FILE_MODE, fileInVolume, type VolumeFile } from './volume-file.ts';
 
 /** Which keys of a ConfigMap or Secret a volume projects, and to which paths and modes. */
@@ -42,4 +42,4 @@ export function keyedFiles(
   return ok(files);
 }
 
-const notFound = (message: string): Result<never> => failed(new SkeinError('not-found', message));
+const notFound = (message: string): Result<never> => failedWith('not-found', message);

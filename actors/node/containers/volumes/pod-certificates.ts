@@ -4,7 +4,7 @@
 //
 // Keys are in this process and in the pod's volume, and nowhere else. So a peer that starts again asks again.
 
-import { failed, ok, randomUuid, SkeinError } from '../../../../runtime/index.ts';
+import { failedWith, ok, randomUuid } from '../../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../../runtime/index.ts';
 import type { KeyType } from '../../../kinds/certificates/certificate-kinds.ts';
 import { answerOf } from '../../../kinds/certificates/pod-certificate-answer.ts';
@@ -78,8 +78,7 @@ export function createPodCertificates(options: PodCertificatesOptions): PodCerti
   const held = new Map<string, Held>();
   return {
     credentialsFor: async (pod, spec) => {
-      const one = held.get(spec.request) ?? {};
-      held.set(spec.request, one);
+      const one = held.getOrInsert(spec.request, {});
       const { issued } = one;
       if (issued !== undefined && issued.renewAtMs > clock.wallMs()) return ok(issued);
       const next = await obtain(options, pod, spec, one);
@@ -108,7 +107,7 @@ async function obtain(
   const { signers, objects, clock } = options;
   const { signerName, keyType } = spec.source;
   if (signers === undefined)
-    return refusal('unsupported', 'this peer cannot create keys for pod certificates');
+    return failedWith('unsupported', 'this peer cannot create keys for pod certificates');
   one.asked ??= { ...(await signers.createKey(keyType)), atMs: clock.wallMs() };
   const { key, request: stub, atMs } = one.asked;
   const request = objects.get(KIND, pod.metadata.namespace, spec.request);
@@ -124,7 +123,7 @@ async function obtain(
   if (outcome !== undefined) {
     if (clock.wallMs() < atMs + DENIAL_RETRY_MS) {
       const why = `${outcome.type}, ${outcome.reason}: ${outcome.message}`;
-      return refusal('forbidden', `signer "${signerName}" has answered ${about} with ${why}`);
+      return failedWith('forbidden', `signer "${signerName}" has answered ${about} with ${why}`);
     }
     one.asked = undefined;
     return obtain(options, pod, spec, one);
@@ -139,7 +138,7 @@ async function obtain(
     const made = await signers.write({ type: 'create', kind: KIND, object: object.value });
     if (!made.ok) return made;
   }
-  return refusal('unavailable', `signer "${signerName}" has not answered ${about} yet`);
+  return failedWith('unavailable', `signer "${signerName}" has not answered ${about} yet`);
 }
 
 function requestFor(
@@ -152,7 +151,7 @@ function requestFor(
   const { serviceAccountName = 'default' } = pod.spec ?? {};
   const account = objects.get('ServiceAccount', namespace, serviceAccountName);
   if (account === undefined) {
-    return refusal('not-found', `serviceaccounts "${serviceAccountName}" not found`);
+    return failedWith('not-found', `serviceaccounts "${serviceAccountName}" not found`);
   }
   const spec = {
     signerName: source.signerName,
@@ -169,8 +168,5 @@ function requestFor(
   const metadata = { name, namespace, ownerReferences: [controllerReference('Pod', pod)] };
   const creation = { nowMs: clock.wallMs(), uid: randomUuid(random) };
   const prepared = prepareCreate(KIND, { metadata, spec }, creation);
-  return prepared.ok ? ok(prepared.object) : refusal('invalid', prepared.message);
+  return prepared.ok ? ok(prepared.object) : failedWith('invalid', prepared.message);
 }
-
-const refusal = (code: SkeinError['code'], message: string): Result<never> =>
-  failed(new SkeinError(code, message));

@@ -41,8 +41,7 @@ function pairsOf({ peers }: Examination): readonly Pair[] {
     for (const link of crooked) {
       const [one, other] = peer < link.peer ? [peer, link.peer] : [link.peer, peer];
       const key = `${one} ${other}`;
-      const pair = pairs.get(key) ?? { one, other, said: new Map() };
-      pairs.set(key, pair);
+      const pair = pairs.getOrInsertComputed(key, () => ({ one, other, said: new Map() }));
       pair.said.set(peer, link);
     }
   }

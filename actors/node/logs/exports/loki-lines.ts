@@ -1,5 +1,6 @@
 // Converts new log bytes to Loki's push format: labelled streams of timestamped lines. Pure.
 
+import { bufferOf } from '../../../../runtime/index.ts';
 import { parseCriLine, recordsOf } from '../../../objects/logs/cri-log.ts';
 import type { CriLine, CriStream } from '../../../objects/logs/cri-log.ts';
 import { createLineAssembler } from '../../../objects/logs/line-assembler.ts';
@@ -46,7 +47,7 @@ export function wholeLines(
 
 function* linesOf(bytes: Uint8Array): Generator<CriLine> {
   const assembler = createLineAssembler(LINE_LIMIT_BYTES);
-  for (const record of recordsOf(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength))) {
+  for (const record of recordsOf(bufferOf(bytes))) {
     const parsed = parseCriLine(record);
     const line = parsed && assembler.push(parsed);
     if (line !== undefined) yield line;
@@ -68,11 +69,10 @@ export function lokiStreams(
     const at = readLineTime(line.time);
     // A line truncated by a full disk.
     if (at === undefined) continue;
-    const known = streams.get(line.stream) ?? {
+    const known = streams.getOrInsertComputed(line.stream, () => ({
       stream: { ...source, stream: line.stream, ...(app !== undefined && { app }) },
       values: [],
-    };
-    streams.set(line.stream, known);
+    }));
     const nanoseconds = `${Math.floor(at.atMs / 1_000)}${at.time.slice(...FRACTION)}`;
     known.values.push([nanoseconds, line.text.toString('utf8')]);
   }

@@ -16,6 +16,7 @@ import {
   writeSync,
 } from 'node:fs';
 import { basename, join } from 'node:path';
+import { flushPathSync } from '../../../../runtime/index.ts';
 import { handOverAll, handOverTo } from '../../../objects/logs/log-inbox.ts';
 import { archivePaths, EVENTS_CONTAINER, type ArchivePaths } from '../archive-paths.ts';
 import type { CompressReport, CompressTask } from '../archive-tasks.ts';
@@ -60,7 +61,7 @@ function compressInbox(paths: ArchivePaths): Pick<CompressReport, 'packed' | 'tr
   }
   if (packed.length > 0) {
     // Delete the originals only once the renames are durable.
-    syncDirectory(paths.packed);
+    flushPathSync(paths.packed);
     for (const { path } of packed) rmSync(path, { force: true });
   }
   return { packed: packed.length, trouble: problem };
@@ -116,12 +117,6 @@ function compressSegment({ packed }: ArchivePaths, segment: Segment): void {
     source.close();
   }
   renameSync(part, join(packed, compressedName(name, begunMs ?? segment.endedMs)));
-}
-
-function syncDirectory(path: string): void {
-  const directory = openSync(path, 'r');
-  fsyncSync(directory);
-  closeSync(directory);
 }
 
 function writeAll(file: number, bytes: Buffer): void {

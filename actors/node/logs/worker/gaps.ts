@@ -19,12 +19,7 @@ export function missingSegments(
   { sinceMs = -Infinity, untilMs = Infinity, contains, regexp }: PeerLogQuery,
 ): readonly Gap[] {
   const isWhole = contains.length + regexp.length === 0;
-  const logs = new Map<string, Segment[]>();
-  for (const segment of segments) {
-    const others = logs.get(segment.log);
-    if (others === undefined) logs.set(segment.log, [segment]);
-    else others.push(segment);
-  }
+  const logs = Map.groupBy(segments, (segment) => segment.log);
   const gaps: Gap[] = [];
   for (const log of logs.values()) {
     log.sort((a, b) => a.number - b.number);

@@ -45,8 +45,7 @@ export function joinedSegment(
   /** A search goes backwards, so the blocks before one are the next that it reads. */
   const recent = new Map<number, Buffer>();
   const readRecent = (index: number): Buffer => {
-    const block = recent.get(index) ?? open.read(index);
-    recent.set(index, block);
+    const block = recent.getOrInsertComputed(index, () => open.read(index));
     if (recent.size > FRAGMENT_DISTANCE + 1) recent.delete(recent.keys().next().value!);
     return block;
   };

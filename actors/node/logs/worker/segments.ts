@@ -2,6 +2,7 @@
 
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { orUndefined } from '../../../../runtime/index.ts';
 import { filesOfLog } from '../../../objects/logs/rotated-files.ts';
 import { archivePaths, EVENTS_CONTAINER, growingIn } from '../archive-paths.ts';
 import type { ArchivePaths, LiveLog } from '../archive-paths.ts';
@@ -98,11 +99,9 @@ export const compressedSegments = ({ packed }: ArchivePaths): readonly Segment[]
 
 /** Undefined if the pod has no record, or its file is damaged. */
 export function readPodRecord({ pods }: ArchivePaths, uid: string): PodRecord | undefined {
-  try {
-    return podRecord.parse(JSON.parse(readFileSync(join(pods, `${uid}.json`), 'utf8')));
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() =>
+    podRecord.parse(JSON.parse(readFileSync(join(pods, `${uid}.json`), 'utf8'))),
+  );
 }
 
 /** Logs of an unknown pod are visible only to users who may read everything. */

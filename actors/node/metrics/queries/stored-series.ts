@@ -94,8 +94,7 @@ function createLabelReader(
   const cache = new Map<string, Map<string, Labels | undefined>>();
   let cachedBytes = 0;
   return ({ text, table }) => {
-    const tableKey = tableKeys.get(table) ?? labelsKey(table.labels);
-    tableKeys.set(table, tableKey);
+    const tableKey = tableKeys.getOrInsertComputed(table, () => labelsKey(table.labels));
     const known = cache.get(tableKey) ?? new Map<string, Labels | undefined>();
     if (known.has(text)) return known.get(text);
     budget.charge(parseWork(text));
@@ -230,9 +229,7 @@ export async function* storedSeries(
 async function readBatch(found: readonly FoundSeries[]): Promise<readonly StoredSeries[]> {
   const byPart = new Map<SeriesPart, PartSeries[]>();
   for (const { part, series } of found.flatMap(({ chunks }) => chunks)) {
-    const its = byPart.get(part);
-    if (its === undefined) byPart.set(part, [series]);
-    else its.push(series);
+    byPart.getOrInsert(part, []).push(series);
   }
   const packed = new Map<PartSeries, Uint8Array>();
   for (const [part, series] of byPart) {

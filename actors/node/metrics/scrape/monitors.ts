@@ -129,8 +129,7 @@ export function monitorsIn(view: Pick<ObjectView, 'kinds' | 'list'>): Monitors {
     if (view.kinds().stored(kind) === undefined) return [];
     const field = kind === POD_MONITOR ? 'podMetricsEndpoints' : 'endpoints';
     return (view.list(kind) as readonly MonitorObject[]).flatMap((object) => {
-      const monitor = readMonitors.get(object) ?? readMonitor(object, field);
-      readMonitors.set(object, monitor);
+      const monitor = readMonitors.getOrInsertComputed(object, () => readMonitor(object, field));
       if (typeof monitor !== 'string') return [monitor];
       const { namespace = '', name } = object.metadata ?? {};
       problems.push({

@@ -63,14 +63,11 @@ export async function downsample(
   const outlined = ({ table, text }: PartSeries): DownsampledSeries => {
     const tableKey = labelsKey(table.labels);
     const key = `${tableKey}\n${text}`;
-    const found = known.get(key);
-    if (found !== undefined) return found;
-    const at = tableAt.get(tableKey) ?? tables.push(table) - 1;
-    tableAt.set(tableKey, at);
-    const [column] = KINDS.map(() => columns.add());
-    const one = { table: at, text, firstRow: rows.length, column: column! };
-    known.set(key, one);
-    return one;
+    return known.getOrInsertComputed(key, () => {
+      const at = tableAt.getOrInsertComputed(tableKey, () => tables.push(table) - 1);
+      const [column] = KINDS.map(() => columns.add());
+      return { table: at, text, firstRow: rows.length, column: column! };
+    });
   };
   const append = ({ column }: DownsampledSeries, summary: Summary): void =>
     summary.forEach((value, at) => columns.append(column + at, value));

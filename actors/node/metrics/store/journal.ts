@@ -6,7 +6,7 @@
 // A journal begins with a new head, so its first record has everything. Replay stops at a truncated record.
 
 import { crc32c } from '../../../../consensus/index.ts';
-import { pack, unpack } from '../../../../runtime/index.ts';
+import { bufferOf, pack, unpack } from '../../../../runtime/index.ts';
 import type { Labels } from '../../../promql/labels.ts';
 import { addSeries, appendRow, openTable, type SeriesHead } from './series-head.ts';
 
@@ -94,7 +94,7 @@ function* encoded(content: Record): Generator<void, Uint8Array> {
  * records.
  */
 export function* replayJournal(journal: Uint8Array, head: SeriesHead): Generator<void, number> {
-  const file = Buffer.from(journal.buffer, journal.byteOffset, journal.byteLength);
+  const file = bufferOf(journal);
   let row = new Float64Array(0);
   let at = 0;
   while (file.length - at >= HEADER_BYTES) {
@@ -113,8 +113,8 @@ export function* replayJournal(journal: Uint8Array, head: SeriesHead): Generator
     const next = new Float64Array(head.texts.length);
     next.set(row);
     row = next;
-    const numbers = Buffer.from(values.buffer, values.byteOffset, values.byteLength);
-    const changed = Buffer.from(positions.buffer, positions.byteOffset, positions.byteLength);
+    const numbers = bufferOf(values);
+    const changed = bufferOf(positions);
     for (let index = 0; index * 4 < changed.length; index++) {
       row[changed.readUInt32LE(index * 4)] = numbers.readDoubleLE(index * 8);
     }

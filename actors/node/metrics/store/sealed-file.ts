@@ -8,7 +8,7 @@
 // A query for one metric reads the index, the list of its series, and their columns.
 
 import { crc32c } from '../../../../consensus/index.ts';
-import { pack, SkeinError, unpack } from '../../../../runtime/index.ts';
+import { bufferOf, pack, SkeinError, unpack } from '../../../../runtime/index.ts';
 import type { Labels } from '../../../promql/labels.ts';
 
 const LEVEL = 1;
@@ -116,7 +116,7 @@ const damaged = (why: string): SkeinError =>
 
 /** The length and checksum of the index, from the file's trailer. Throws `corrupt` for a truncated file. */
 export function readEnd(bytes: Uint8Array): { readonly length: number; readonly sum: number } {
-  const end = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const end = bufferOf(bytes);
   if (end.length !== END_BYTES || end.readUInt32LE(12) !== MARK) throw damaged('it is truncated');
   const level = end.readUInt32LE(8);
   if (level !== LEVEL) throw damaged(`format level ${level} belongs to another release`);

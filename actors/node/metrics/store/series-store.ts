@@ -99,9 +99,7 @@ function sealedHead(head: SeriesHead): Iterable<Uint8Array> {
       bytes: () => columns.bytesOf(series),
     };
     const name = metricNameOf(text);
-    const others = byName.get(name);
-    if (others === undefined) byName.set(name, [column]);
-    else others.push(column);
+    byName.getOrInsert(name, []).push(column);
   });
   return sealedFile(Float64Array.from(times), tables, byName);
 }

@@ -12,8 +12,6 @@ const REQUEST_TIMEOUT_MS = 3_000;
 /** The most peers asked at once; in a large cluster most links must first be opened. */
 const CONCURRENT_PEERS_LIMIT = 64;
 
-type ContainerUsage = UsageReport['containers'][number];
-
 export interface UsageCollectionDependencies {
   readonly system: Pick<ActorSystem, 'ask' | 'ref'>;
   readonly mesh: Pick<Mesh, 'memberNamed'>;
@@ -75,11 +73,6 @@ export function createUsageCollection({
 }
 
 function nodeUsage({ windowMs, node, containers }: UsageReport, takenAtMs: number): NodeUsage {
-  const pods = new Map<string, ContainerUsage[]>();
-  for (const container of containers) {
-    const others = pods.get(container.podUid);
-    if (others === undefined) pods.set(container.podUid, [container]);
-    else others.push(container);
-  }
+  const pods = Map.groupBy(containers, (container) => container.podUid);
   return { takenAtMs, windowMs, node, pods };
 }

@@ -70,9 +70,7 @@ function createForwarders(
   return (name) => {
     const servers = customNames?.resolversOf(name);
     if (servers === undefined) return ofMachine;
-    const forward = ofDomains.get(servers) ?? create(() => servers);
-    ofDomains.set(servers, forward);
-    return forward;
+    return ofDomains.getOrInsertComputed(servers, () => create(() => servers));
   };
 }
 

@@ -1,6 +1,7 @@
 // Parses and encodes DNS messages: one question of at most 255 bytes, and answers within the client's size.
 
 import { decode, encode, type Answer, type Question } from 'dns-packet';
+import { orUndefined } from '../../../../runtime/index.ts';
 import { CLUSTER_DOMAIN } from '../../../objects/routing/cluster-addresses.ts';
 import type { ClusterRecord } from './cluster-records.ts';
 
@@ -212,11 +213,7 @@ export const printQuestion = (name: string, type: Question['type']): Buffer =>
 export function readReply(
   reply: Buffer,
 ): { readonly rcode: number; readonly answers: readonly Answer[] } | undefined {
-  try {
-    return { rcode: rcodeOf(reply), answers: decode(reply).answers ?? [] };
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => ({ rcode: rcodeOf(reply), answers: decode(reply).answers ?? [] }));
 }
 
 export const rcodeOf = (reply: Buffer): number => reply.readUInt16BE(2) & 0xf;

@@ -36,17 +36,13 @@ export function trialTable(
   for (const [set, { elements: all }] of sets) {
     for (const [key, element] of all) {
       const owner = ownerOf(set, key, element.of);
-      const own = elements.get(owner) ?? [];
-      own.push([set, printElement(key, element)]);
-      elements.set(owner, own);
+      elements.getOrInsert(owner, []).push([set, printElement(key, element)]);
     }
   }
   const fill = (names: readonly string[]): string => {
     const bySet = new Map<string, string[]>();
     for (const [set, text] of names.flatMap((name) => elements.get(name) ?? [])) {
-      const texts = bySet.get(set) ?? [];
-      texts.push(text);
-      bySet.set(set, texts);
+      bySet.getOrInsert(set, []).push(text);
     }
     const wanted = names.flatMap((name) => rules.get(name) ?? []);
     return [

@@ -20,8 +20,7 @@ type View = Pick<ObjectView, 'get' | 'list' | 'kinds'>;
 function memoise<O extends object, P>(read: (object: O) => P): (object: O) => P {
   const known = new WeakMap<O, { readonly policy: P }>();
   return (object) => {
-    const found = known.get(object) ?? { policy: read(object) };
-    known.set(object, found);
+    const found = known.getOrInsertComputed(object, () => ({ policy: read(object) }));
     return found.policy;
   };
 }

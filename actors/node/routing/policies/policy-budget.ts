@@ -81,9 +81,7 @@ function demandsByNamespace(uses: PolicyUses): Map<string | undefined, Demand[]>
   const byNamespace = new Map<string | undefined, Demand[]>();
   for (const demand of demands.sort((a, b) => a.ruleEntries - b.ruleEntries)) {
     const { namespace } = demand.policy.covers;
-    const own = byNamespace.get(namespace) ?? [];
-    own.push(demand);
-    byNamespace.set(namespace, own);
+    byNamespace.getOrInsert(namespace, []).push(demand);
   }
   return byNamespace;
 }

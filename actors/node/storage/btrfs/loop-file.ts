@@ -3,9 +3,9 @@
 // mount(8) reuses a loop device that already has the file, and sets up new ones with autoclear. So a file never has two
 // devices, and the kernel frees the device with the last mount.
 
-import { open, realpath, rm, rmdir, stat, statfs, truncate, writeFile } from 'node:fs/promises';
+import { realpath, rm, rmdir, stat, statfs, truncate, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { replaceFile, SkeinError } from '../../../../runtime/index.ts';
+import { flushPath, replaceFile, SkeinError } from '../../../../runtime/index.ts';
 import { unmountBelow } from '../../containers/volumes/disk/mount-table.ts';
 import { makeTraversableDirectory } from '../../containers/volumes/disk/pod-directories.ts';
 import { run } from './btrfs-program.ts';
@@ -13,15 +13,6 @@ import { run } from './btrfs-program.ts';
 /** A discard would punch a hole into the file, and a write to a hole fails when the host's disk is full. */
 const MOUNT_OPTIONS = 'loop,nodev,nosuid,noatime,nodiscard';
 const MIB = 1024 ** 2;
-
-async function syncPath(path: string): Promise<void> {
-  const handle = await open(path);
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
 
 /** Checks the free space first, because a failing `fallocate` fills the host's disk for a moment. */
 async function allocate(file: string, bytes: number): Promise<void> {
@@ -50,9 +41,9 @@ export async function createLoopFile(file: string, bytes: number): Promise<void>
     const nodeBytes = await run('getconf', 'PAGESIZE').catch(() => '16384');
     const layout = ['--metadata', 'single', '--nodesize', nodeBytes.trim()];
     await run('mkfs.btrfs', '--quiet', '--nodiscard', ...layout, temporary);
-    await syncPath(temporary);
+    await flushPath(temporary);
   });
-  await syncPath(dirname(file));
+  await flushPath(dirname(file));
 }
 
 /** Grows a mounted file system to at least `bytes`. Also fills the holes that `fstrim` may have punched. */
@@ -67,7 +58,7 @@ export async function growLoopFile(file: string, mount: string, bytes: number): 
   }
   const { blocks, bsize } = await statfs(mount);
   if (blocks * bsize >= wanted) return;
-  await syncPath(file);
+  await flushPath(file);
   await run('losetup', '--set-capacity', await deviceOf(file));
   await run('btrfs', 'filesystem', 'resize', 'max', mount);
 }
@@ -102,5 +93,5 @@ export async function removeLoopFile(file: string, mount: string): Promise<void>
   await unmountLoopFile(mount);
   await rm(`${file}.part`, { force: true });
   await rm(file, { force: true });
-  await syncPath(dirname(file)).catch(() => undefined);
+  await flushPath(dirname(file)).catch(() => undefined);
 }

@@ -1,7 +1,7 @@
 // Calls a CSI driver over its unix socket. Every call has a timeout.
 
 import { Client, credentials, status, type ServiceError } from '@grpc/grpc-js';
-import protobuf from 'protobufjs/light.js';
+import { protobufCodec } from '../../containers/protobuf-codec.ts';
 import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
 import { RECONNECT } from '../../containers/cri/cri-client.ts';
 import type { CallDriver } from './csi-driver.ts';
@@ -10,18 +10,12 @@ import { CSI_CALLS, CSI_MESSAGES, type CsiCalls } from './messages.generated.ts'
 /** Drivers rely on a long timeout, since they format and check disks during a call. */
 const CALL_TIMEOUT_MS = 120_000;
 
-const root = protobuf.Root.fromJSON({ nested: CSI_MESSAGES });
 const READING = { longs: Number, enums: String, defaults: true, arrays: true, objects: true };
 
-export const encodeCsi = (message: string, value: object): Buffer => {
-  const type = root.lookupType(message);
-  return Buffer.from(type.encode(type.fromObject(value)).finish());
-};
-
-export const decodeCsi = (message: string, bytes: Uint8Array): object => {
-  const type = root.lookupType(message);
-  return type.toObject(type.decode(bytes), READING);
-};
+export const { encode: encodeCsi, decode: decodeCsi } = protobufCodec(
+  { nested: CSI_MESSAGES },
+  READING,
+);
 
 export interface CsiSocket {
   readonly call: CallDriver;

@@ -4,7 +4,7 @@
 //   the last pod ends: unpublished --> unstaged --> detached (by the zone)
 
 import type { CSIVolumeSource } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../../runtime/index.ts';
 import { hash64 } from '../../../kinds/values/stable-hash.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Objects } from '../../../objects/objects.ts';
@@ -38,9 +38,6 @@ export interface CsiVolumesOptions {
 
 type Texts = Readonly<Record<string, string>>;
 
-const refuse = (code: 'not-found' | 'unavailable' | 'invalid', message: string): Result<never> =>
-  failed(new SkeinError(code, message));
-
 export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
   const { nodeName, objects, drivers, directories, holding } = options;
   const { view } = objects;
@@ -49,7 +46,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
   const driverOf = ({ details: { driver = '' } }: AttachedVolume): Result<CsiDriver> => {
     const found = drivers.find(driver);
     const why = `the driver ${driver} is not registered on node ${nodeName}: check its pods, and run the peer with --device-drivers`;
-    return found === undefined ? refuse('unavailable', why) : ok(found);
+    return found === undefined ? failedWith('unavailable', why) : ok(found);
   };
 
   /** The VolumeAttachment for this node; undefined if the CSI driver needs no attachment. */
@@ -66,7 +63,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
       attachError === undefined
         ? `${name} is not attached to node ${nodeName} yet: waiting for the attacher of ${volume.spec?.csi?.driver}`
         : `${name} cannot be attached to node ${nodeName}: ${attachError}`;
-    return refuse('not-found', heldElsewhere(view, volume, nodeName) ?? waits);
+    return failedWith('not-found', heldElsewhere(view, volume, nodeName) ?? waits);
   };
 
   /** The volume fields common to all CSI calls that mount something. */
@@ -253,7 +250,7 @@ export function createCsiVolumes(options: CsiVolumesOptions): VolumeAttacher {
     const modes = view.get('CSIDriver', '', driver)?.spec?.volumeLifecycleModes ?? [];
     if (!modes.includes('Ephemeral')) {
       const message = `the driver ${driver} does not support ephemeral inline volumes (volumeLifecycleModes of its CSIDriver): use a claim`;
-      return refuse('invalid', message);
+      return failedWith('invalid', message);
     }
     const handle = `csi-${sha256(`${pod.metadata.uid}${name}`)}`;
     const details = { driver, handle, volume: name, mode: 'inline' };

@@ -202,9 +202,7 @@ export const replicasActor: Actor<ReplicasMessage, State, ReplicasArgs> = {
 };
 
 function workOn({ works }: State, volume: string): ReplicaWork {
-  const work = works.get(volume) ?? freshWork();
-  works.set(volume, work);
-  return work;
+  return works.getOrInsertComputed(volume, () => freshWork());
 }
 
 function refuseAll({ works, missing }: State): void {

@@ -1,7 +1,7 @@
 // Validates a volume of type `iscsi`: which disk it refers to, and how it may be used. Pure.
 
 import type { ISCSIPersistentVolumeSource } from 'kubernetes-types/core/v1.d.ts';
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../../runtime/index.ts';
 import { hash64 } from '../../../kinds/values/stable-hash.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { RequestedVolume } from '../../../objects/storage/volume-attacher.ts';
@@ -19,7 +19,7 @@ const BARE_IPV6 = /^[\da-f]*:[\da-f]*:[\da-f:.]*$/i;
 /** Valid CHAP user names and passwords. open-iscsi reads each from a line, and ends the value at a space. */
 const CHAP_WORD = /^[^\s\p{Cc}]{1,255}$/u;
 
-const refuse = (message: string): Result<never> => failed(new SkeinError('invalid', message));
+const refuse = (message: string): Result<never> => failedWith('invalid', message);
 
 /** Two volumes that name the same disk share an id: mounting the disk twice on one machine would corrupt it. */
 export const diskId = ({ iqn, lun, initiatorName = '' }: Source): string =>

@@ -31,8 +31,7 @@ export function sharedHostsOf(
     if (!hasPatterns && aliases.length === 0 && !redirectsWww) continue;
     const keyOf = (name: string): string => `${ingress.metadata.namespace} ${name}`;
     const take = (name: string): boolean => !taken.has(keyOf(name)) && !!taken.add(keyOf(name));
-    const shared = hosts.get(keyOf(host)) ?? { hasPatterns, aliases: [] };
-    hosts.set(keyOf(host), shared);
+    const shared = hosts.getOrInsertComputed(keyOf(host), () => ({ hasPatterns, aliases: [] }));
     shared.hasPatterns ||= hasPatterns;
     if (host === '') continue;
     shared.aliases.push(...aliases.filter(take));

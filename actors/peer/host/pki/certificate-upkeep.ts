@@ -1,6 +1,6 @@
 // Keeps a running peer's certificates and its administrator's kubeconfig current: by time, and when the zone changes.
 
-import { spawnLoop } from '../../../../runtime/index.ts';
+import { spawnLoop, unwrap } from '../../../../runtime/index.ts';
 import type { ApiServer } from '../../../api/http/https-server.ts';
 import {
   adminCertificate,
@@ -120,8 +120,7 @@ export async function keepCertificates({
 }
 
 async function writeKubeconfig(prepared: Prepared, admission: HostAdmission): Promise<void> {
-  const written = await ensureAdminKubeconfig(kubeconfigLocation(prepared, admission), admission);
-  if (!written.ok) throw written.error;
+  unwrap(await ensureAdminKubeconfig(kubeconfigLocation(prepared, admission), admission));
 }
 
 function kubeconfigLocation(

@@ -9,7 +9,7 @@ import {
   sha256,
   type Identity,
 } from '../../../../mesh/index.ts';
-import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, unwrap } from '../../../../runtime/index.ts';
 import type { Clock, Logger, Random, Result } from '../../../../runtime/index.ts';
 import { chooseRanges, type UsedNetwork } from '../../../objects/routing/range-choice.ts';
 import type { IpFamily } from '../../../objects/routing/range-rules.ts';
@@ -88,7 +88,7 @@ export async function findMembership(request: MembershipRequest): Promise<Creden
           request.clock,
           request.random,
         )
-      : valueOf(await joinBy(request, request.join, undefined));
+      : unwrap(await joinBy(request, request.join, undefined));
   await writeCredentials(request.path, credentials);
   return credentials;
 }
@@ -187,11 +187,6 @@ async function whyOver(
 
 /** The error codes with which mesh/identity/member-verification.ts refuses a peer. */
 const refusals: readonly string[] = ['forbidden', 'unauthorized', 'unavailable'];
-
-function valueOf<T>(result: Result<T>): T {
-  if (!result.ok) throw result.error;
-  return result.value;
-}
 
 /**
  * `before` are the previous credentials of this directory. With them, the peer can only join the same cluster, and

@@ -13,7 +13,13 @@ import {
   setUnusedLogAside,
 } from '../../../../consensus/index.ts';
 import type { Identity } from '../../../../mesh/index.ts';
-import { SkeinError, type Clock, type Logger, type Random } from '../../../../runtime/index.ts';
+import {
+  SkeinError,
+  unwrap,
+  type Clock,
+  type Logger,
+  type Random,
+} from '../../../../runtime/index.ts';
 import { decodeAuthority, type Authority } from '../../../zone/pki/certificate-authority.ts';
 import { writeCredentials, type Credentials } from '../../../zone/pki/file-credentials.ts';
 import { bootstrapCredentials, bootstrapRecords } from '../../../zone/pki/bootstrap.ts';
@@ -128,9 +134,7 @@ function checkRequest({ zone, isWitness }: RestoreRequest, label: BackupLabel): 
 }
 
 function authorityIn({ authority }: BackupManifest): Authority {
-  const decoded = decodeAuthority(Buffer.from(authority, 'base64'));
-  if (!decoded.ok) throw decoded.error;
-  return decoded.value;
+  return unwrap(decodeAuthority(Buffer.from(authority, 'base64')));
 }
 
 /**

@@ -1,7 +1,7 @@
 // Starts and removes this node's probe pods. They are static pods whose manifests exist only in memory, so they need no
 // right in the API, ignore taints, and are removed by the next run of a peer that was killed.
 
-import { failed, ok, randomHex, SkeinError, wait } from '../../../../runtime/index.ts';
+import { failed, failedWith, ok, randomHex, SkeinError, wait } from '../../../../runtime/index.ts';
 import type { Clock, Random, Result } from '../../../../runtime/index.ts';
 import type { ContainerDriver } from '../../../node/containers/driver/container-driver.ts';
 import type { StaticPodSource } from '../../../node/containers/static/static-pod-source.ts';
@@ -89,7 +89,7 @@ async function untilRunning(
   { driver, view, clock }: ProbePodsOptions,
   pod: string,
 ): Promise<Result<RunningProbePod>> {
-  const refuse = (why: string): Result<never> => failed(new SkeinError('unavailable', why));
+  const refuse = (why: string): Result<never> => failedWith('unavailable', why);
   for (const startMs = clock.monotonicMs(); ; await wait(clock, POLL_INTERVAL_MS)) {
     const sandboxes = await driver.pods();
     const sandbox = sandboxes.ok

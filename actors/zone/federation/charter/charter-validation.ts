@@ -1,6 +1,6 @@
 // Validates a charter: its schema and limits. Pure.
 
-import { failed, ok, SkeinError, type ErrorCode, type Result } from '../../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../../runtime/index.ts';
 import { charterSchema, type Charter } from '../../../objects/federation/charter.ts';
 
 const ZONES_LIMIT = 16;
@@ -9,30 +9,27 @@ const BYTES_LIMIT = 256 * 1024;
 /** The allowed numbers of voting zones, the same as for the Raft voters within a zone. */
 const VOTER_COUNTS = [1, 3, 5];
 
-const refuse = (code: ErrorCode, sentence: string): Result<never> =>
-  failed(new SkeinError(code, sentence));
-
 /**
  * Validates the charter and returns it with its fields in canonical order, so that all zones serialise it identically.
  */
 export function validateCharter(charter: Charter): Result<Charter> {
   const zones = Object.keys(charter.zones);
   if (zones.length > ZONES_LIMIT) {
-    return refuse(
+    return failedWith(
       'too-large',
       `too many zones: ${zones.length}; a federation may have at most ${ZONES_LIMIT}`,
     );
   }
   const shared = Object.keys(charter.namespaces).length;
   if (shared > NAMESPACES_LIMIT) {
-    return refuse(
+    return failedWith(
       'too-large',
       `too many spread namespaces: ${shared}; the limit is ${NAMESPACES_LIMIT}`,
     );
   }
   const bytes = Buffer.byteLength(JSON.stringify(charter));
   if (bytes > BYTES_LIMIT) {
-    return refuse(
+    return failedWith(
       'too-large',
       `the charter would have ${bytes} bytes; the limit is ${BYTES_LIMIT}`,
     );
@@ -40,10 +37,10 @@ export function validateCharter(charter: Charter): Result<Charter> {
   const read = charterSchema.safeParse(charter);
   if (!read.success) {
     const [issue] = read.error.issues;
-    return refuse('invalid', `${issue?.path.join('.')} of the charter: ${issue?.message}`);
+    return failedWith('invalid', `${issue?.path.join('.')} of the charter: ${issue?.message}`);
   }
   const why = refusalOf(charter, new Set(zones));
-  return why === undefined ? ok(read.data) : refuse('invalid', why);
+  return why === undefined ? ok(read.data) : failedWith('invalid', why);
 }
 
 function refusalOf(charter: Charter, zones: ReadonlySet<string>): string | undefined {

@@ -1,7 +1,7 @@
 // The granting side of writer leases: a lease in this zone's store for each node that writes in another zone or this one.
 
 import { unchangedKey, type Store } from '../../../../consensus/index.ts';
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../../runtime/index.ts';
 import { charterKey } from '../../../objects/federation/charter.ts';
 import {
   EXTENDED_WRITER_LEASE_MS,
@@ -17,7 +17,7 @@ const STORE_TIMEOUT_MS = 3_500;
 
 type HolderRequest = Exclude<WriterLeaseRequest, { action: 'inspect' }>;
 
-const refusal = (why: string): Result<never> => failed(new SkeinError('conflict', why));
+const refusal = (why: string): Result<never> => failedWith('conflict', why);
 
 /** A zone that has accepted a takeover grants nothing to the old writers, even before the takeover is decided. */
 const isPrimary = (store: Store, zone: string, { namespace, takeover }: HolderRequest): boolean =>

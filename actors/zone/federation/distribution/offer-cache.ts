@@ -1,7 +1,7 @@
 // Requests capacity offers from zones and caches them, so that the distribution controller can read them.
 
 import { requestFromZone, respondToZone, type FederationLinks } from '../../../../mesh/index.ts';
-import type { Clock } from '../../../../runtime/index.ts';
+import { orUndefined, type Clock } from '../../../../runtime/index.ts';
 import type { StoreView } from '../../../../consensus/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
@@ -102,11 +102,7 @@ function answerHere(
   { offerHere }: Pick<OfferDependencies, 'offerHere'>,
   request: OfferRequest,
 ): Offer | undefined {
-  try {
-    return offerHere(request);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => offerHere(request));
 }
 
 /**

@@ -1,7 +1,7 @@
 // Writes received changes to this zone's store, in transactions as large as allowed, together with the stream cursor.
 
 import { OPERATIONS_LIMIT, type Operation, type Store } from '../../../../consensus/index.ts';
-import { wait, type Clock } from '../../../../runtime/index.ts';
+import { unwrap, wait, type Clock } from '../../../../runtime/index.ts';
 import type { Objects } from '../../../objects/objects.ts';
 import { parseStoreKey } from '../../../objects/store/object-keys.ts';
 import { namespaceOf } from '../../../objects/federation/mirrored-kinds.ts';
@@ -110,8 +110,7 @@ export function createMirrorWriter({
 
   const records: MirrorWriter['records'] = async (operations) => {
     if (operations.length === 0) return;
-    const written = await write({ writes: [], compare: [], success: [] }, operations);
-    if (!written.ok) throw written.error;
+    unwrap(await write({ writes: [], compare: [], success: [] }, operations));
   };
 
   const changes: MirrorWriter['changes'] = async (batch) => {

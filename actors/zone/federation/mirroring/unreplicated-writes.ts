@@ -1,6 +1,7 @@
 // Unreplicated writes: writes of a former home zone that its successor never saw. They are recorded when the former
 // home zone returns, so that nothing is lost unnoticed.
 
+import { orUndefined } from '../../../../runtime/index.ts';
 import type { KeyValue, StoreView } from '../../../../consensus/index.ts';
 import type { KindId, KubernetesObject } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
@@ -46,11 +47,9 @@ export function rangeAt(
   prefix: string,
   revision: number,
 ): ReadonlyMap<string, KeyValue> | undefined {
-  try {
-    return new Map(rangeOf(records, prefix, { revision }).map((kv) => [kv.key, kv]));
-  } catch {
-    return undefined;
-  }
+  return orUndefined(
+    () => new Map(rangeOf(records, prefix, { revision }).map((kv) => [kv.key, kv])),
+  );
 }
 
 /**

@@ -70,8 +70,7 @@ export function mineTemplates(lines: readonly LogLine[]): LogTemplates {
   for (const line of lines) {
     const tokens = tokensOf(line.text);
     if (tokens.length === 0) continue;
-    const group = groups.get(groupOf(line, tokens)) ?? [];
-    groups.set(groupOf(line, tokens), group);
+    const group = groups.getOrInsert(groupOf(line, tokens), []);
     const { template, score } = closest(group, tokens);
     if (template === undefined || (score < SIMILARITY && group.length < TEMPLATES_LIMIT)) {
       group.push({ tokens, lines: [line] });

@@ -2,6 +2,7 @@
 
 import ipaddr from 'ipaddr.js';
 import { z } from 'zod';
+import type { HostPort } from '../../../../mesh/index.ts';
 import { defineRecord } from '../../../../consensus/index.ts';
 import { isIpAddress } from '../../../values/ip-addresses.ts';
 
@@ -10,12 +11,6 @@ export interface TargetPolicy {
   readonly internal: readonly string[];
   /** The internal targets that an administrator allows: HOST, HOST:PORT or a range. */
   readonly allowed: readonly string[];
-}
-
-export interface Target {
-  /** A name or an address, without brackets. */
-  readonly host: string;
-  readonly port: number;
 }
 
 export const allowedTargetsRecord = defineRecord(
@@ -30,7 +25,7 @@ const USUAL_PORTS: Readonly<Record<string, number>> = {
   'smtps:': 465,
 };
 
-export const targetOf = ({ hostname, port, protocol }: URL): Target => ({
+export const targetOf = ({ hostname, port, protocol }: URL): HostPort => ({
   host: hostname.replaceAll(/^\[|\]$/g, '').toLowerCase(),
   port: port === '' ? USUAL_PORTS[protocol]! : Number(port),
 });
@@ -72,7 +67,7 @@ export function isAllowedEntry(entry: string): boolean {
 }
 
 /** Whether a target may be reached at this address, to which its host has resolved. */
-export function mayReach(target: Target, resolved: string, policy: TargetPolicy): boolean {
+export function mayReach(target: HostPort, resolved: string, policy: TargetPolicy): boolean {
   if (!isIpAddress(resolved)) return false;
   const address = addressOf(resolved);
   const internal = [...PLATFORM_ADDRESSES, ...policy.internal];
@@ -86,7 +81,7 @@ export function mayReach(target: Target, resolved: string, policy: TargetPolicy)
 }
 
 /** The message does not name the address, which would reveal internal DNS records. */
-export function refusedTarget({ host, port }: Target): string {
+export function refusedTarget({ host, port }: HostPort): string {
   const entry = `${host.includes(':') ? `[${host}]` : host}:${port}`;
   return `${host} is not a public address, and the receivers of a namespace may not send to internal ones: an administrator can allow it with \`skein alerts allow ${entry}\``;
 }

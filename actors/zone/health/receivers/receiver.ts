@@ -1,6 +1,6 @@
 // An alert receiver, including the settings from its Secret, and the port that sends it notifications.
 
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../../runtime/index.ts';
 import { receiverUrlProblem } from '../../../kinds/skein/alert-receiver.ts';
 import type {
   AlertReceiverSpec,
@@ -41,7 +41,7 @@ function plain(part: string): string {
   }
 }
 
-const refuse = (why: string): Result<never> => failed(new SkeinError('invalid', why));
+const refuse = (why: string): Result<never> => failedWith('invalid', why);
 
 export function receiverOf(
   {

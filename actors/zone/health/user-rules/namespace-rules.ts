@@ -94,9 +94,9 @@ export function rulesOfNamespace(view: RuleView, namespace: string): NamespaceRu
     } else if (++objects > OBJECTS_LIMIT || rules.length >= RULES_LIMIT) {
       add(source, refusedFile(TOO_MANY));
     } else {
-      const files =
-        readFiles.get(object) ?? ruleFilesOf(kind, object, { namespace, reserved: RULE_NAMES });
-      readFiles.set(object, files);
+      const files = readFiles.getOrInsertComputed(object, () =>
+        ruleFilesOf(kind, object, { namespace, reserved: RULE_NAMES }),
+      );
       for (const file of files.values()) add(source, file);
     }
   }

@@ -12,7 +12,7 @@ import type { AccountTokens } from '../../../objects/pki/account-claims.ts';
 import { ACCOUNT_NAME_KEY, isTokenSecret } from '../../../objects/pki/token-secret.ts';
 import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 import { deletionOf, isEnding } from '../../../objects/finalizers.ts';
-import { parseWorkKey, workKey, type Moment } from '../../duties/controller.ts';
+import { parseWorkKey, workKeyOf, type Moment } from '../../duties/controller.ts';
 import { lockCompare, workName } from '../../duties/duty.ts';
 import type { DutyDefinition, DutyNeed, DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
@@ -33,9 +33,6 @@ export interface TokenSecretDependencies {
 interface TokenSecretOptions extends TokenSecretDependencies {
   readonly lock: DutyLock;
 }
-
-const keyOf = ({ metadata }: Stored<'Secret'>): string =>
-  workKey(metadata.namespace, metadata.name);
 
 /** The type of a Secret is unknown until this peer can decrypt it. */
 const mayBeTokenSecret = (secret: Stored<'Secret'> | undefined): boolean =>
@@ -98,7 +95,7 @@ function tokenSecretQueue(options: TokenSecretOptions): QueueDefinition {
     watch: (enqueue) => {
       const { view } = options.objects;
       const enqueueAll = (secrets: readonly Stored<'Secret'>[]): void => {
-        for (const secret of secrets.filter(mayBeTokenSecret)) enqueue(keyOf(secret));
+        for (const secret of secrets.filter(mayBeTokenSecret)) enqueue(workKeyOf(secret));
       };
       enqueueAll(view.list('Secret'));
       return [

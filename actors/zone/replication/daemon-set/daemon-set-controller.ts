@@ -82,9 +82,7 @@ function daemonNodesOf(
     // Only a finalizer keeps such a pod, so it is ignored here.
     if (isPodTerminal(pod) && isPodTerminating(pod)) continue;
     const node = targetNode(pod);
-    const others = podsOf.get(node);
-    if (others === undefined) podsOf.set(node, [pod]);
-    else others.push(pod);
+    podsOf.getOrInsert(node, []).push(pod);
   }
   const nodes = view.list('Node').map((node): DaemonNode => {
     const name = node.metadata.name;

@@ -14,7 +14,7 @@ import {
 } from '../../../objects/finalizers.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey, workKeyOf } from '../../duties/controller.ts';
 
 type Claim = Stored<'ResourceClaim'>;
 
@@ -62,8 +62,6 @@ export function reconcileClaim(view: ObjectView, key: string, { nowMs }: Moment)
 const isHeld = (claim: Claim): boolean =>
   claim.status?.allocation !== undefined || finalizersOf(claim).includes(DEVICE_FINALIZER);
 
-const keyOf = ({ metadata }: Claim): string => workKey(metadata.namespace, metadata.name);
-
 export const claimReleaseController: Controller = {
   name: 'resource-claim-release',
   writes: { ResourceClaim: ['update', 'delete'] },
@@ -77,6 +75,6 @@ export const claimReleaseController: Controller = {
       workKey(key.namespace, name),
     );
   },
-  allKeys: (view) => view.list('ResourceClaim').map(keyOf),
+  allKeys: (view) => view.list('ResourceClaim').map(workKeyOf),
   reconcile: reconcileClaim,
 };

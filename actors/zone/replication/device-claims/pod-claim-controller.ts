@@ -12,7 +12,7 @@ import { isMadeFor, isPodDone, POD_CLAIM_NAME } from '../../../objects/schedulin
 import { isEnding } from '../../../objects/finalizers.ts';
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import type { Controller, Moment, Plan } from '../../duties/controller.ts';
-import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey, workKeyOf } from '../../duties/controller.ts';
 import { quotaRefusal } from '../../../objects/pod-admission/quota.ts';
 import { RETRY_MS } from '../pod-creation.ts';
 
@@ -140,8 +140,6 @@ const isGiven = (claim: ResourceClaim | undefined): boolean =>
 
 const hasClaims = ({ spec }: Stored<'Pod'>): boolean => podClaims(spec).length > 0;
 
-const keyOf = ({ metadata }: Stored<'Pod'>): string => workKey(metadata.namespace, metadata.name);
-
 export const podClaimController: Controller = {
   name: 'resource-claim',
   writes: { ResourceClaim: ['create', 'update'], Pod: ['update-status'] },
@@ -166,10 +164,10 @@ export const podClaimController: Controller = {
     // Pods may wait for a template, and pods that bypassed the scheduler may wait for a claim's devices.
     return [...view.podsMarked('device-claims', key.namespace)]
       .filter(({ spec }) => podClaims(spec).length > 0)
-      .map(keyOf);
+      .map(workKeyOf);
   },
   *allKeys(view) {
-    for (const pod of view.podsMarked('device-claims')) yield keyOf(pod);
+    for (const pod of view.podsMarked('device-claims')) yield workKeyOf(pod);
   },
   reconcile: reconcilePodClaims,
 };

@@ -74,9 +74,11 @@ export function sliceEndpoints(
   >();
   const group = (ports: readonly EndpointPort[]) => {
     const key = canonicalJson(ports);
-    const known = groups.get(key) ?? { ports, slices: [], wanted: new Map<string, Endpoint>() };
-    groups.set(key, known);
-    return known;
+    return groups.getOrInsertComputed(key, () => ({
+      ports,
+      slices: [],
+      wanted: new Map<string, Endpoint>(),
+    }));
   };
   for (const { endpoint, ports } of backends) {
     group(ports).wanted.set(identity(endpoint), endpoint);

@@ -53,12 +53,7 @@ function intervalMs(nodes: readonly NodeHealth[], isEverywhere: boolean): number
 }
 
 function byDomain(nodes: readonly NodeHealth[]): ReadonlyMap<string, readonly NodeHealth[]> {
-  const domains = new Map<string, NodeHealth[]>();
-  for (const node of nodes) {
-    const domain = domains.get(node.domain) ?? [];
-    domain.push(node);
-    domains.set(node.domain, domain);
-  }
+  const domains = Map.groupBy(nodes, (node) => node.domain);
   return domains;
 }
 

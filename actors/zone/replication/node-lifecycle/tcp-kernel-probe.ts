@@ -5,7 +5,7 @@
 import { lookup } from 'node:dns/promises';
 import { connect } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { parseHostPort, type Member } from '../../../../mesh/index.ts';
+import { parseHostPort, type Member, type HostPort } from '../../../../mesh/index.ts';
 import type { ProbeKernel } from './silence-actor.ts';
 
 /** Shorter than a suspicion lasts, so that the result is known when the node is declared lost. */
@@ -16,22 +16,17 @@ export const probeKernelByTcp: ProbeKernel = async (member) => {
   return responses.includes(true);
 };
 
-interface Target {
-  readonly host: string;
-  readonly port: number;
-}
-
 /**
  * The mesh and API ports at the machine's main address. A paused peer's listen queue may fill up, so one port is not
  * enough. Other addresses are left out: that of a bridge or a pod network may be answered by another machine.
  */
-function targetsOf({ facts, addresses }: Member): readonly Target[] {
+function targetsOf({ facts, addresses }: Member): readonly HostPort[] {
   const api = facts.api === undefined ? [] : [facts.api.replace('https://', '')];
   const targets = [...addresses, ...api].flatMap(parsed).filter(({ host }) => !isLoopback(host));
   return targets.filter(({ host }) => host === targets[0]!.host);
 }
 
-function parsed(address: string): readonly Target[] {
+function parsed(address: string): readonly HostPort[] {
   try {
     return [parseHostPort(address)];
   } catch {
@@ -47,7 +42,7 @@ const isOwn = (address: string): boolean =>
   isLoopback(address) ||
   Object.values(networkInterfaces()).some((all) => all?.some((one) => one.address === address));
 
-async function responds({ host, port }: Target): Promise<boolean> {
+async function responds({ host, port }: HostPort): Promise<boolean> {
   const found = await lookup(host).catch(() => undefined);
   if (found === undefined || isOwn(found.address)) return false;
   return new Promise((resolve) => {

@@ -36,8 +36,7 @@ export function createQuotaCounts(view: Pick<ObjectView, 'list' | 'watch'>): Quo
   return {
     usedOf: (quota) => {
       const { namespace, name } = quota.metadata;
-      const near = counts.get(namespace) ?? new Map<string, Count>();
-      counts.set(namespace, near);
+      const near = counts.getOrInsertComputed(namespace, () => new Map<string, Count>());
       const known = near.get(name);
       const isSame = known !== undefined && sameValue(known.quota.spec, quota.spec);
       const count = isSame ? known : { quota, sums: sumsOf(view, quota) };

@@ -1,7 +1,7 @@
 // Plans the write that adds a pod range to the zone, avoiding every address that the zone knows to be in use. Pure.
 
 import type { StoreView } from '../../../../consensus/index.ts';
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failedWith, ok, type Result } from '../../../../runtime/index.ts';
 import { charterOf } from '../../../objects/federation/charter.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { allServiceRanges } from '../../../objects/routing/added-ranges.ts';
@@ -10,7 +10,7 @@ import { takenByMachines } from '../../../objects/routing/reserved-addresses.ts'
 import { networkOf, networkRecord } from '../../../objects/routing/zone-network.ts';
 import type { Plan } from '../../duties/controller.ts';
 
-const refuse = (why: string): Result<never> => failed(new SkeinError('conflict', why));
+const refuse = (why: string): Result<never> => failedWith('conflict', why);
 
 /** The error says why the zone cannot grow. `usedNetworks` are those that the machines advertise. */
 export function growPodRanges(

@@ -48,7 +48,7 @@ import { networkOf, networkRecord } from '../../../objects/routing/zone-network.
 import type { ObjectView, ObjectWrite } from '../../../objects/objects.ts';
 import { SERVICE_LABEL, slicesOfService } from '../../../objects/routing/service-slices.ts';
 import type { Controller, Note, Plan } from '../../duties/controller.ts';
-import { NO_PLAN, parseWorkKey, workKey } from '../../duties/controller.ts';
+import { NO_PLAN, parseWorkKey, workKey, workKeyOf } from '../../duties/controller.ts';
 import { planConflictEvents, planPortOrder, reachableEntries } from './port-conflicts.ts';
 import { NO_REMOTE_ADDRESSES, preferPublic } from '../../../objects/global-dns/public-addresses.ts';
 import type { RemoteAddresses } from '../../../objects/global-dns/public-addresses.ts';
@@ -262,16 +262,13 @@ const sshNotes = (service: Stored<'Service'>): readonly Note[] =>
       ]
     : [];
 
-const keyOf = ({ metadata }: Stored<'Service'>): string =>
-  workKey(metadata.namespace, metadata.name);
-
 const balanced = (view: ObjectView): readonly Stored<'Service'>[] =>
   view.servicesMarked('load-balancer');
 
 const waiting = (view: ObjectView): readonly string[] =>
   balanced(view)
     .filter(({ status }) => !status?.loadBalancer?.ingress?.length)
-    .map(keyOf);
+    .map(workKeyOf);
 
 const isLocal = (view: ObjectView, namespace: string, name: string): boolean => {
   const spec = view.get('Service', namespace, name)?.spec;
@@ -308,10 +305,10 @@ export const loadBalancerController = (
       return isLocal(view, key.namespace, service) ? [workKey(key.namespace, service)] : [];
     }
     const [next, old] = [object, previous].map((one) => addressesOf((one ?? {}) as Node).join());
-    return next === old ? [] : balanced(view).map(keyOf);
+    return next === old ? [] : balanced(view).map(workKeyOf);
   },
   watchRecords: (view, concerned) => {
-    const changed = (): void => concerned(balanced(view).map(keyOf));
+    const changed = (): void => concerned(balanced(view).map(workKeyOf));
     /** A released address can go to the Services that wait for one. */
     const freed = (events: readonly WatchEvent[]): void => {
       const isNew = ({ type, kv }: WatchEvent): boolean =>
@@ -319,7 +316,7 @@ export const loadBalancerController = (
       if (!events.every(isNew)) concerned(waiting(view));
     };
     const stops = [
-      ports.watch(() => concerned([ORDER, CONFLICTS, ...balanced(view).map(keyOf)])),
+      ports.watch(() => concerned([ORDER, CONFLICTS, ...balanced(view).map(workKeyOf)])),
       remote.watch(changed),
       networkRecord.watch(store, changed),
       charterRecord.watch(store, changed),
@@ -331,7 +328,7 @@ export const loadBalancerController = (
   allKeys: (view) => [
     ORDER,
     CONFLICTS,
-    ...new Set([...balanced(view).map(keyOf), ...[...poolHolders(store.view).values()].flat()]),
+    ...new Set([...balanced(view).map(workKeyOf), ...[...poolHolders(store.view).values()].flat()]),
   ],
   reconcile: (view, key, moment) => {
     const peerPorts = [...ownPorts, networkOf(store.view).podPort];

@@ -85,11 +85,8 @@ export function batchAffinity(
   pods: readonly PendingPod[],
 ): BatchAffinity {
   const domains = new Map<string, TopologyDomains>();
-  const domainsBy = (key: string): TopologyDomains => {
-    const found = domains.get(key) ?? topologyDomainsOf(nodeStates(), key);
-    domains.set(key, found);
-    return found;
-  };
+  const domainsBy = (key: string): TopologyDomains =>
+    domains.getOrInsertComputed(key, () => topologyDomainsOf(nodeStates(), key));
   const batch: Batch = {
     podCounts,
     get nodeStates() {

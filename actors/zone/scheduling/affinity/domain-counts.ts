@@ -21,8 +21,7 @@ export function topologyDomainsOf(
       of[at] = -1;
       continue;
     }
-    const domain = known.get(value) ?? known.size;
-    known.set(value, domain);
+    const domain = known.getOrInsert(value, known.size);
     of[at] = domain;
   }
   return { of, count: known.size };

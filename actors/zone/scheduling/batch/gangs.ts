@@ -31,11 +31,8 @@ interface GangProgress {
 const progressByView = new WeakMap<JobView, Map<string, GangProgress>>();
 
 function gangProgressOf(view: JobView, uid: string): GangProgress {
-  const known = progressByView.get(view) ?? new Map<string, GangProgress>();
-  progressByView.set(view, known);
-  const stand = known.get(uid) ?? countPods(view.podsOfJob(uid));
-  known.set(uid, stand);
-  return stand;
+  const known = progressByView.getOrInsertComputed(view, () => new Map<string, GangProgress>());
+  return known.getOrInsertComputed(uid, () => countPods(view.podsOfJob(uid)));
 }
 
 const countPods = (pods: readonly Stored<'Pod'>[]): GangProgress => ({

@@ -133,14 +133,13 @@ export function createJobQueue(): JobQueue {
   return {
     add: (key, job, asked) => {
       remove(key);
-      const entry = jobs.get(job.uid) ?? {
+      const entry = jobs.getOrInsertComputed(job.uid, () => ({
         ...job,
         asked: NOTHING,
         pods: new Map<string, Amounts>(),
         fresh: new Set<string>(),
         triedAt: changes,
-      };
-      jobs.set(job.uid, entry);
+      }));
       entry.asked = plus(entry.asked, asked);
       jobOfKey.set(key, job.uid);
       entry.pods.set(key, asked);

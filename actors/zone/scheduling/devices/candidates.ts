@@ -18,13 +18,8 @@ export class Unfulfillable extends Error {}
 const answers = new WeakMap<Readonly<Device>, Map<string, boolean | Error>>();
 
 function answerFor(expression: string, { driver, device }: OfferedDevice): boolean {
-  const known = answers.get(device) ?? new Map<string, boolean | Error>();
-  answers.set(device, known);
-  let result = known.get(expression);
-  if (result === undefined) {
-    result = ask(expression, driver, device);
-    known.set(expression, result);
-  }
+  const known = answers.getOrInsertComputed(device, () => new Map<string, boolean | Error>());
+  const result = known.getOrInsertComputed(expression, () => ask(expression, driver, device));
   if (typeof result === 'boolean') return result;
   throw result;
 }

@@ -76,11 +76,7 @@ export function createPools(
   slices: readonly Slice[],
   rules: readonly Rule[] = [],
 ): (node: Selectable) => readonly Pool[] {
-  const byPool = new Map<string, Slice[]>();
-  for (const slice of slices) {
-    const name = `${slice.spec?.driver}/${slice.spec?.pool.name}`;
-    byPool.set(name, [...(byPool.get(name) ?? []), slice]);
-  }
+  const byPool = Map.groupBy(slices, (slice) => `${slice.spec?.driver}/${slice.spec?.pool.name}`);
   const ofNodes = new Map<string, Set<KnownPool>>();
   const ofAll = new Set<KnownPool>();
   for (const [name, all] of byPool) {

@@ -1,7 +1,7 @@
 // Reads Traefik's configuration from flags, variables, files and labels, as flat settings with lower-case keys. Pure.
 
 import { parse as parseToml } from 'smol-toml';
-import { isObject, readYaml } from '../../../../runtime/index.ts';
+import { isObject, orUndefined, readYaml } from '../../../../runtime/index.ts';
 import { proxyFiles, type ProxyInput, type TextFile } from './proxy-routes.ts';
 
 /** Such as `http.routers.web.rule`. A list of values is joined with commas. */
@@ -26,11 +26,7 @@ function parseFile({ path, text }: TextFile): unknown {
     const documents = readYaml(text);
     return documents.ok ? (documents.value[0] ?? {}) : undefined;
   }
-  try {
-    return parseToml(text);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => parseToml(text));
 }
 
 /** Undefined if a file cannot be read, or is a template. */

@@ -10,7 +10,8 @@ import { join } from 'node:path';
 import type { AuditEvent } from '../../../../actors/api/audit/audit-event.ts';
 import { createAuditFile } from '../../../../actors/api/audit/sinks/audit-file.ts';
 import { openAudit } from '../../../../actors/api/audit/sinks/open-audit.ts';
-import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../runtime/index.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 const event = (auditID: string): AuditEvent => ({
   kind: 'Event',

@@ -1,13 +1,7 @@
 // A peer's containers actor in virtual time, over a store in memory and a simulated engine.
 
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  ok,
-  wait,
-} from '../../../../runtime/index.ts';
-import type { ActorSystem, Result, RingLogger, Simulation } from '../../../../runtime/index.ts';
+import { createActorSystem, ok, wait } from '../../../../runtime/index.ts';
+import type { ActorSystem, Result } from '../../../../runtime/index.ts';
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 import { containersActor } from '../../../../actors/node/containers/containers-actor.ts';
 import type { Prober } from '../../../../actors/node/containers/pod/prober.ts';
@@ -24,6 +18,8 @@ import {
   type SimulatedContainerHost,
 } from '../../../simulation/simulated-container-driver.ts';
 import { valueOf } from './driver-compliance.ts';
+import { createRingLogger, type RingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from '../../../runtime/simulator/simulation.ts';
 
 export interface World {
   readonly simulation: Simulation;

@@ -6,12 +6,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createCriContainerDriver } from '../../../../actors/node/containers/cri/cri-container-driver.ts';
 import type { CriDriverOptions } from '../../../../actors/node/containers/cri/cri-container-driver.ts';
-import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../runtime/index.ts';
 import type { ContainerDriver } from '../../../../actors/node/containers/driver/container-driver.ts';
 import type { Machine } from '../../../containerd/machine.ts';
 import { killSandbox } from '../../../containerd/sandbox-loss.ts';
 import { saysReady, valueOf, type DriverHarness } from './driver-compliance.ts';
 import { until } from '../../../until.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 // The program that guards pods is bundled, and the bundle must be as new as the driver.
 import '../../../program.ts';
 

@@ -7,7 +7,8 @@ import {
 } from '../../../../actors/node/containers/cri/cri-client.ts';
 import { followEngine } from '../../../../actors/node/containers/cri/engine-follower.ts';
 import type { EngineTable } from '../../../../actors/node/containers/cri/engine-table.ts';
-import { createRingLogger, createSystemClock, ok, SkeinError } from '../../../../runtime/index.ts';
+import { createSystemClock, ok, SkeinError } from '../../../../runtime/index.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 const STOPPED = { containerId: 'c', containerEventType: 'CONTAINER_STOPPED_EVENT' };
 

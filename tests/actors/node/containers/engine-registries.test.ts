@@ -11,13 +11,8 @@ import {
   parseConfigDump,
 } from '../../../../actors/node/containers/cri/engine-config.ts';
 import { provideSandboxImage } from '../../../../actors/node/containers/cri/sandbox-image.ts';
-import {
-  createRingLogger,
-  createSystemClock,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../runtime/index.ts';
+import { createSystemClock, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 const refused = failed(new SkeinError('unavailable', 'no answer'));
 const engineWith = (answers: Readonly<Record<string, () => unknown>>): CriClient =>

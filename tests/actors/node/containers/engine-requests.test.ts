@@ -19,10 +19,11 @@ import {
   podConfigOf,
 } from '../../../../actors/node/containers/manifest/container-plan.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
-import { createRingLogger, createSystemClock, ok } from '../../../../runtime/index.ts';
+import { createSystemClock, ok } from '../../../../runtime/index.ts';
 import { createAuthority } from '../../api/certificates.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 import { NETWORK, READY, startFakeEngine, type FakeEngine } from './fake-engine.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 const WARNED = {
   type: 'ContainerdHasNoDeprecationWarnings',

@@ -199,8 +199,8 @@ function methodOf(name: CallName): MethodDefinition<object, object> {
     requestStream: false,
     responseStream: name === 'GetContainerEvents',
     requestSerialize: (value: object) => encodeCri(requestType, value),
-    requestDeserialize: (bytes: Buffer) => decodeCri(requestType, bytes) as object,
+    requestDeserialize: (bytes: Buffer) => decodeCri(requestType, bytes),
     responseSerialize: (value: object) => encodeCri(responseType, value),
-    responseDeserialize: (bytes: Buffer) => decodeCri(responseType, bytes) as object,
+    responseDeserialize: (bytes: Buffer) => decodeCri(responseType, bytes),
   };
 }

@@ -12,7 +12,6 @@ import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import {
   createActorSystem,
   createImmediateDispatcher,
-  createRingLogger,
   createSystemClock,
   createSystemRandom,
   ok,
@@ -20,6 +19,7 @@ import {
 } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { valueOf } from './driver-compliance.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 export interface LivePeer {
   readonly objects: Objects;

@@ -12,16 +12,11 @@ import { nodeStatusActor } from '../../../../actors/node/containers/node-status/
 import type { Pressure } from '../../../../actors/node/containers/pressure/signals.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../runtime/index.ts';
+import { createActorSystem, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { asStored } from '../../../stored-objects.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const image = (id: number): HeldImage => ({
   id: `sha256:${id}`,

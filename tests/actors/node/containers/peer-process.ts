@@ -1,9 +1,10 @@
 // A peer's process driver in a process of its own, so that a test can kill it. Starts one container, says so, and waits.
 
 import { createProcessContainerDriver } from '../../../../actors/node/containers/process/process-container-driver.ts';
-import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../runtime/index.ts';
 import { valueOf } from './driver-compliance.ts';
 import { ownAddressRange } from './process-driver-harness.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 const [directory = '', uid = '', script = '', dieAfter = ''] = process.argv.slice(2);
 const driver = createProcessContainerDriver({

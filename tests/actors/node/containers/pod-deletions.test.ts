@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { createPodDeletions } from '../../../../actors/node/containers/pod-deletions.ts';
 import type { Objects } from '../../../../actors/objects/objects.ts';
-import { createSimulation, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const podOf = (name: string): Stored<'Pod'> =>
   ({

@@ -7,10 +7,11 @@ import { join } from 'node:path';
 import { createProcessContainerDriver } from '../../../../actors/node/containers/process/process-container-driver.ts';
 import type { ProcessDriverOptions } from '../../../../actors/node/containers/process/process-container-driver.ts';
 import { markedProcesses } from '../../../../actors/node/containers/keeper/stray-processes.ts';
-import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../runtime/index.ts';
 import type { ContainerDriver } from '../../../../actors/node/containers/driver/container-driver.ts';
 import { saysReady, valueOf, type DriverHarness } from './driver-compliance.ts';
 import { until } from '../../../until.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 // The program that guards pods is bundled, and the bundle must be as new as the driver.
 import '../../../program.ts';
 

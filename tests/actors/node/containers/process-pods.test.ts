@@ -18,11 +18,12 @@ import { haltAllPods } from '../../../../actors/node/containers/found-pods.ts';
 import { createLocalPodStreams } from '../../../../actors/node/containers/streams/local-pod-streams.ts';
 import type { ContainerConfig } from '../../../../actors/node/containers/driver/container-config.ts';
 import type { PodConfig } from '../../../../actors/node/containers/driver/pod-config.ts';
-import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../runtime/index.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
 import { makeProcessHarness, type ProcessHarness } from './process-driver-harness.ts';
 import { HANG_MS } from '../../../timeouts.ts';
 import { needsLinux, needsRoot } from '../../../skip-because.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 const allLog = { container: '', follow: false, previous: false, timestamps: false };
 

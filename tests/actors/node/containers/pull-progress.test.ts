@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { withPullProgress } from '../../../../actors/node/containers/pod/pull-progress.ts';
 import type { Download, EngineContent } from '../../../../actors/objects/images/engine-content.ts';
-import { createSimulation, wait } from '../../../../runtime/index.ts';
+import { wait } from '../../../../runtime/index.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 async function reportsOf(pullMs: number, answers: readonly Download[][]): Promise<string[]> {
   const simulation = createSimulation('pull');

@@ -19,7 +19,6 @@ import {
 import {
   formatAddress,
   nextFreeAddress,
-  nodeAddressOf,
   parseAddressRange,
 } from '../../../../actors/node/containers/process/address-range.ts';
 import { parseSocketTable } from '../../../../actors/node/containers/process/process-table.ts';
@@ -46,7 +45,6 @@ const ranFor = (ms: number): Parameters<typeof waitAfterEnd>[1] => ({
 describe('an address range', () => {
   it('keeps the first address for the node and gives each pod another', () => {
     const range = parseAddressRange('127.70.3.0/24');
-    assert.equal(nodeAddressOf(range), '127.70.3.1');
     const taken = new Set<string>();
     let last = 0;
     for (;;) {

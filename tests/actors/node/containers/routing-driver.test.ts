@@ -3,9 +3,9 @@
 
 import assert from 'node:assert/strict';
 import { createRoutingDriver } from '../../../../actors/node/containers/driver/routing-driver.ts';
-import { createSimulation } from '../../../../runtime/index.ts';
 import { createSimulatedContainerHost } from '../../../simulation/simulated-container-driver.ts';
 import { containerConfig, podConfig, valueOf } from './driver-compliance.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 describe('a routing driver', () => {
   it('runs pods as processes where their handler says so, and others in the engine', async () => {

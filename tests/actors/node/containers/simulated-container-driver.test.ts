@@ -1,9 +1,9 @@
 // The simulated driver under the compliance suite, and what only it can show.
 
 import assert from 'node:assert/strict';
-import { createSimulation } from '../../../../runtime/index.ts';
 import { createSimulatedContainerHost } from '../../../simulation/simulated-container-driver.ts';
 import { describeDriver, type DriverHarness } from './driver-compliance.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const LIMIT_MS = 60_000;
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createStartQueue } from '../../../../actors/node/containers/pod/start-queue.ts';
-import { createSimulation } from '../../../../runtime/index.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 describe('pods that start', () => {
   const pods = (count: number): string[] => Array.from({ length: count }, (_, i) => `pod-${i}`);

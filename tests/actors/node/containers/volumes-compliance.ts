@@ -10,16 +10,12 @@ import { createLocalPodStreams } from '../../../../actors/node/containers/stream
 import { createNodeVolumes } from '../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { NodeVolumes } from '../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { ObjectTypes } from '../../../../actors/kinds/kinds.ts';
-import {
-  createRingLogger,
-  createSystemClock,
-  createSystemRandom,
-  ok,
-} from '../../../../runtime/index.ts';
+import { createSystemClock, createSystemRandom, ok } from '../../../../runtime/index.ts';
 import { markDeleted } from './containers-world.ts';
 import { valueOf, type DriverHarness } from './driver-compliance.ts';
 import { createLivePeer, type LivePeer } from './live-peer.ts';
 import { makeDiskHarness, type DiskHarness } from './volumes/disk-harness.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 export interface VolumesWorld {
   readonly peer: LivePeer;

@@ -7,16 +7,11 @@ import { createPodNetworkMemory } from '../../../../actors/node/routing/pod-netw
 import { createPodPathTable } from '../../../../actors/node/routing/pod-network/pod-paths.ts';
 import { networkKey } from '../../../../actors/objects/routing/zone-network.ts';
 import type { Member, MemberEvent, MemberStatus } from '../../../../mesh/index.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../runtime/index.ts';
+import { createActorSystem, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { viewOf } from '../../objects/view-of.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 export interface PodNetworkZone {
   /** `reads` counts the lookups of members. */

@@ -7,14 +7,8 @@ import { join } from 'node:path';
 import { openCredentialPlugins } from '../../../../actors/node/images/credential-plugins.ts';
 import { withCredentialProviders } from '../../../../actors/node/images/credential-providers.ts';
 import type { HeldImage, ImageStore } from '../../../../actors/objects/images/image-store.ts';
-import {
-  createRingLogger,
-  createSystemClock,
-  failed,
-  ok,
-  SkeinError,
-  unwrap,
-} from '../../../../runtime/index.ts';
+import { createSystemClock, failed, ok, SkeinError, unwrap } from '../../../../runtime/index.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 const apiVersion = 'credentialprovider.kubelet.k8s.io/v1';
 const PLUGIN =

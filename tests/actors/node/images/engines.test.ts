@@ -12,12 +12,7 @@ import { openLoopbackImageServer } from '../../../../actors/node/images/loopback
 import { openImages, type SharedImages } from '../../../../actors/node/images/open-images.ts';
 import { imageSettingsKey } from '../../../../actors/objects/images/image-settings.ts';
 import type { ImageStore } from '../../../../actors/objects/images/image-store.ts';
-import {
-  createRingLogger,
-  createSystemClock,
-  createSystemRandom,
-  runProgram,
-} from '../../../../runtime/index.ts';
+import { createSystemClock, createSystemRandom, runProgram } from '../../../../runtime/index.ts';
 import { createRegistry } from '../../../containerd/image-registry.ts';
 import { machinesOrSkip, startMachine, type Machine } from '../../../containerd/machine.ts';
 import type { Service } from '../../../containerd/service-process.ts';
@@ -28,6 +23,7 @@ import { createMemoryStore } from '../../objects/memory-store.ts';
 import { viewOf } from '../../objects/view-of.ts';
 import { valueOf } from '../containers/driver-compliance.ts';
 import { createMemoryMeshes } from './memory-meshes.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 const PEERS = ['first', 'second'];
 const pods = PEERS.map((nodeName) => ({

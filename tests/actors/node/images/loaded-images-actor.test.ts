@@ -8,17 +8,11 @@ import {
   type LoadedImage,
 } from '../../../../actors/objects/images/loaded-images.ts';
 import { spawnLoadedImages } from '../../../../actors/peer/images/feature.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-  spawnLoop,
-} from '../../../../runtime/index.ts';
+import { createActorSystem, failed, ok, SkeinError, spawnLoop } from '../../../../runtime/index.ts';
 import { spawnOn } from '../../../runtime/simulated-system.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const BYTES = Buffer.from('layer');
 const digestOf = (letter: string): string => `sha256:${letter.repeat(64)}`;

@@ -10,9 +10,10 @@ import type {
 import { createRegistryLocator } from '../../../../actors/node/images/registry-location.ts';
 import type { RegistryHost } from '../../../../actors/objects/images/registry-host.ts';
 import type { KnownImage } from '../../../../actors/objects/images/known-images.ts';
-import { createRingLogger, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { ErrorCode, Result } from '../../../../runtime/index.ts';
 import { createTestClock } from '../../api/api-fixture.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 const DIGEST = `sha256:${'a'.repeat(64)}`;
 const IMAGE = 'registry.test/team/app:1';

@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict';
 import { requestZoneBlob, serveZoneBlobs } from '../../../../actors/node/images/zone-blobs.ts';
 import { singleChunk } from '../../../../actors/objects/images/engine-content.ts';
-import { createSimulation, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { createTiedZones } from '../../../mesh/federation/memory-federation.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const BLOB = Buffer.alloc(5 * 1024 * 1024, 'layer');
 const digest = `sha256:${'a'.repeat(64)}`;

@@ -5,8 +5,6 @@ import type { HttpProxy } from '../../../../actors/node/ingress/http-proxy.ts';
 import { ingressActor } from '../../../../actors/node/ingress/ingress-actor.ts';
 import {
   createActorSystem,
-  createRingLogger,
-  createSimulation,
   failed,
   ok,
   SkeinError,
@@ -14,6 +12,8 @@ import {
 } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { viewOf } from '../../objects/view-of.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 /** One Ingress at a proxy that answers with `next`, in virtual time. */
 function startScene() {

@@ -5,11 +5,9 @@ import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { archiveActor } from '../../../../actors/node/logs/archive-actor.ts';
 import type { LogArchive } from '../../../../actors/node/logs/log-archive.ts';
 import type { ObjectChange } from '../../../../actors/objects/objects.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-} from '../../../../runtime/index.ts';
+import { createActorSystem } from '../../../../runtime/index.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const MINUTE_MS = 60_000;
 /** Enough to be compressed at once. */

@@ -22,8 +22,9 @@ import { inboxOf, openDiskLogArchive } from '../../../../actors/node/logs/disk-l
 import type { LogArchive } from '../../../../actors/node/logs/log-archive.ts';
 import type { PeerLogQuery } from '../../../../actors/node/logs/peer-query.ts';
 import { handOverAll, handOverTo, noteLoss } from '../../../../actors/objects/logs/log-inbox.ts';
-import { createRingLogger, createSystemClock, packageProgram } from '../../../../runtime/index.ts';
+import { createSystemClock, packageProgram } from '../../../../runtime/index.ts';
 import { HANG_MS } from '../../../timeouts.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 // It is bundled, and must be as new as what starts it.
 import '../../../program.ts';
 import { until } from '../../../until.ts';

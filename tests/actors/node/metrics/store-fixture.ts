@@ -8,9 +8,9 @@ import { openSeriesStore } from '../../../../actors/node/metrics/store/series-st
 import type { SeriesStore } from '../../../../actors/node/metrics/store/series-store.ts';
 import { labelValue } from '../../../../actors/promql/labels.ts';
 import type { LeafFunction } from '../../../../actors/promql/leaf.ts';
-import { createRingLogger } from '../../../../runtime/index.ts';
 import { createSimulatedDisk } from '../../../simulation/simulated-disk.ts';
 import { createVirtualTime, seededRandom } from '../../../consensus/log/virtual-time.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 export const PERIOD_MS = 30_000;
 

@@ -4,15 +4,10 @@ import assert from 'node:assert/strict';
 import { addedRangesActor } from '../../../../actors/node/routing/added-ranges-actor.ts';
 import { addedRangesKey } from '../../../../actors/objects/routing/added-ranges.ts';
 import { networkKey } from '../../../../actors/objects/routing/zone-network.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../runtime/index.ts';
+import { createActorSystem, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 it('an added Service range is routed on this machine, once no other network uses it', async () => {
   const simulation = createSimulation('ranges');

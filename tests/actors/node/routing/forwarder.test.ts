@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { PassThrough, type Duplex } from 'node:stream';
 import { connectToFirst } from '../../../../actors/node/routing/forwarder.ts';
-import { createSimulation, ok, wait, type Result } from '../../../../runtime/index.ts';
+import { ok, wait, type Result } from '../../../../runtime/index.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 /** Each endpoint accepts after its delay. Resolves with the time until a connection, or undefined without one. */
 async function connectionTimeMs(

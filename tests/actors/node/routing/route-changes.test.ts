@@ -16,15 +16,12 @@ import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import type { Operation } from '../../../../consensus/index.ts';
 import type { Member, MemberEvent } from '../../../../mesh/index.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  ok,
-} from '../../../../runtime/index.ts';
+import { createActorSystem, ok } from '../../../../runtime/index.ts';
 import { assertBounded } from '../growth/growth.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { nowhereElse, someRoute } from './some-route.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const services = ['a', 'b', 'c'];
 const nodes = ['n1', 'n2'];

@@ -19,8 +19,6 @@ import { createListenerRegistry } from '../../../../actors/node/routing/listener
 import { routingActor } from '../../../../actors/node/routing/routing-actor.ts';
 import {
   createActorSystem,
-  createRingLogger,
-  createSimulation,
   failed,
   ok,
   SkeinError,
@@ -30,6 +28,8 @@ import { viewOf } from '../../objects/view-of.ts';
 import { nowhereElse, someRoute } from './some-route.ts';
 import { createOwnTime } from '../../../own-time.ts';
 import { asStored } from '../../../stored-objects.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const service = (over: object = {}): Stored<'Service'> =>
   asStored({

@@ -7,15 +7,10 @@ import { createBalancer } from '../../../../actors/node/routing/balancer.ts';
 import { socketsOf } from '../../../../actors/node/routing/proxy-sockets.ts';
 import { createListenerRegistry } from '../../../../actors/node/routing/listener-status.ts';
 import { routingActor } from '../../../../actors/node/routing/routing-actor.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../runtime/index.ts';
+import { createActorSystem, failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { nowhereElse, someRoute } from './some-route.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const route = someRoute({
   clusterIP: '10.96.7.7',

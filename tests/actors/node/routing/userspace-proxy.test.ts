@@ -7,14 +7,11 @@ import { createListenerRegistry } from '../../../../actors/node/routing/listener
 import { routingActor } from '../../../../actors/node/routing/routing-actor.ts';
 import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  ok,
-} from '../../../../runtime/index.ts';
+import { createActorSystem, ok } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { nowhereElse } from './some-route.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const metadata = { name: 'web', namespace: 'default' };
 const service = {

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import type { ObjectView } from '../../../../actors/objects/objects.ts';
 import { createObjects, loadObjects } from '../../../../actors/objects/store/object-store.ts';
 import type { Operation, Store, Watcher } from '../../../../consensus/index.ts';
-import { createSimulation } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../memory-store.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const keyOf = (name: string): string => `/registry/pods/default/${name}`;
 const put = (name: string): Operation => ({

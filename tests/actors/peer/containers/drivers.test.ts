@@ -10,12 +10,13 @@ import {
   type HostDrivers,
 } from '../../../../actors/peer/host/adapters/containers-adapters.ts';
 import type { HostOptions } from '../../../../actors/peer/host/host-options.ts';
-import { createRingLogger, createSystemClock } from '../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../runtime/index.ts';
 import { machinesOrSkip, startMachine, type Machine } from '../../../containerd/machine.ts';
 import { temporaryDirectory } from '../../../e2e/cluster.ts';
 import { podConfig, valueOf } from '../../node/containers/driver-compliance.ts';
 import { NETWORK, READY, startFakeEngine } from '../../node/containers/fake-engine.ts';
 import type { FakeEngine } from '../../node/containers/fake-engine.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 describe('a peer that starts again', () => {
   it('writes nothing to a disk that may be full while it runs pods as before', async () => {

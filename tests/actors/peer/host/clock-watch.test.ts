@@ -2,7 +2,7 @@
 
 import { deepEqual } from 'node:assert/strict';
 import { watchClock } from '../../../../actors/peer/host/clock-watch.ts';
-import { createSimulation } from '../../../../runtime/index.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 describe('the wall clock of a machine', () => {
   it('is noticed when it is set, once, and not when it is corrected step by step', async () => {

@@ -3,7 +3,7 @@
 import { equal, match, ok, rejects } from 'node:assert/strict';
 import { watchForClone } from '../../../../actors/peer/host/clone-watch.ts';
 import { generateIdentity } from '../../../../mesh/index.ts';
-import { createRingLogger, type SkeinError } from '../../../../runtime/index.ts';
+import type { SkeinError } from '../../../../runtime/index.ts';
 import {
   clock,
   createTestAuthority,
@@ -11,6 +11,7 @@ import {
   startPeer,
   type TestPeer,
 } from '../../../mesh/libp2p/libp2p-peers.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 describe('two machines with one identity', () => {
   const identity = generateIdentity();

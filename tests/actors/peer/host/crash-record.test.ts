@@ -5,7 +5,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openCrashRecord } from '../../../../actors/peer/host/crash-record.ts';
-import { createSimulation } from '../../../../runtime/index.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 describe('the crash record', () => {
   const { clock } = createSimulation(1).peer('a');

@@ -4,9 +4,10 @@ import { deepEqual } from 'node:assert/strict';
 import { readRole } from '../../../../actors/peer/light-peers/peer-role.ts';
 import type { PeerPorts } from '../../../../actors/peer/peer-ports.ts';
 import { isMarkedLight, type ZoneLog } from '../../../../consensus/index.ts';
-import { createSimulation, failed, ok, SkeinError } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import type { Result } from '../../../../runtime/index.ts';
 import { createSimulatedDisk } from '../../../simulation/simulated-disk.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 /** Whether the next start deletes the log, after this response to the request to leave. */
 async function becomesLight(left: Promise<Result<void>>): Promise<boolean> {

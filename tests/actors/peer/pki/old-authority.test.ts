@@ -17,12 +17,9 @@ import { createIssuer } from '../../../../actors/zone/pki/certificate-issuer.ts'
 import { createAuthority } from '../../../../actors/zone/pki/new-authority.ts';
 import { createApiAuthority } from '../../../../actors/zone/pki/x509-authority.ts';
 import { loadIdentity } from '../../../../mesh/index.ts';
-import {
-  createRingLogger,
-  createSystemClock,
-  createSystemRandom,
-} from '../../../../runtime/index.ts';
+import { createSystemClock, createSystemRandom } from '../../../../runtime/index.ts';
 import { somePorts } from '../../../some-ports.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 interface Kubeconfig {
   readonly clusters: readonly { readonly cluster: Readonly<Record<string, string>> }[];

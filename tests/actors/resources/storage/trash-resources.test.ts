@@ -8,8 +8,8 @@ import { FEDERATED_GROUP, groupOf } from '../../../../actors/objects/users/grant
 import { trashResources } from '../../../../actors/resources/storage/trash-resources.ts';
 import type { DeletedVolumeList } from '../../../../actors/resources/storage/trash-resources.ts';
 import type { Member } from '../../../../mesh/index.ts';
-import { createSimulation } from '../../../../runtime/index.ts';
 import { createStoredObjects } from '../../node/containers/stored-objects.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const OF_PARIS = 'zone:paris:system:masters';
 

@@ -6,16 +6,13 @@ import { refusalOf } from '../../../../consensus/store/transaction.ts';
 import { createObjects, type ObjectStore } from '../../../../actors/objects/store/object-store.ts';
 import type { DutyDefinition } from '../../../../actors/zone/duties/duty.ts';
 import { dutyActor, type DutyMessage } from '../../../../actors/zone/duties/duty-actor.ts';
-import type { ActorRef, ActorSystem, Result, SimulatedPeer } from '../../../../runtime/index.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  failed,
-  SkeinError,
-} from '../../../../runtime/index.ts';
+import type { ActorRef, ActorSystem, Result } from '../../../../runtime/index.ts';
+import { createActorSystem, failed, SkeinError } from '../../../../runtime/index.ts';
 import { judgedStore, judgeOf } from '../write-guard/guarded-store.ts';
 import { createMemoryStore, type MemoryStore } from '../../objects/memory-store.ts';
+import type { SimulatedPeer } from '../../../runtime/simulator/simulated-peer.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 /** Milliseconds a proposal takes, and a renewal. */
 const ROUND_TRIP_MS = 2;

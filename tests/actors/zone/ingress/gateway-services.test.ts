@@ -14,9 +14,10 @@ import { gatewayServiceController } from '../../../../actors/zone/ingress/gatewa
 import { gatewayController } from '../../../../actors/zone/ingress/gateway/gateway-controller.ts';
 import { createRouteWatch } from '../../../../actors/objects/ingress/route-watch.ts';
 import { createPortWatch } from '../../../../actors/objects/routing/port-watch.ts';
-import { createSeededRandom, createSimulation } from '../../../../runtime/index.ts';
+import { createSeededRandom } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import type { TestObject } from '../../../stored-objects.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const front = (...ports: readonly number[]): TestObject =>
   ({

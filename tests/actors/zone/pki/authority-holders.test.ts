@@ -9,14 +9,10 @@ import {
 import { peerKey, sealedAuthorityKey } from '../../../../actors/zone/pki/records.ts';
 import { generateIdentity, seal } from '../../../../mesh/index.ts';
 import type { KeyValue, Store, Transaction, Watcher } from '../../../../consensus/index.ts';
-import {
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../runtime/index.ts';
 import { peerText } from '../../objects/stored-values.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const authority: Authority = {
   membershipSeed: new Uint8Array(32),

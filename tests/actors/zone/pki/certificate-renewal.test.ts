@@ -11,16 +11,11 @@ import { tokensEnd, tokensPrefix } from '../../../../actors/zone/pki/records.ts'
 import { tokenCollection } from '../../../../actors/zone/pki/token-collection.ts';
 import type { Behalf } from '../../../../actors/objects/store/write-origin.ts';
 import { parseToken } from '../../../../mesh/index.ts';
-import {
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-  spawnLoop,
-} from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, spawnLoop } from '../../../../runtime/index.ts';
 import { spawnOn } from '../../../runtime/simulated-system.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const dayMs = 86_400_000;
 

@@ -1,5 +1,6 @@
 // Peers that live for months of virtual time: real certificates, renewal and meshes over one list of members in memory.
 
+import { createMemoryAddressBook } from '../../../mesh/memory-address-book.ts';
 import { joiningProtocol } from '../../../../actors/zone/pki/joining-protocol.ts';
 import { createJoiningService } from '../../../../actors/zone/pki/joining.ts';
 import { joiningActor } from '../../../../actors/zone/pki/joining-actor.ts';
@@ -11,7 +12,6 @@ import { clusterKey, peerKey } from '../../../../actors/zone/pki/records.ts';
 import { keepRenewed } from '../../../../actors/zone/pki/certificate-renewal.ts';
 import type { Store } from '../../../../consensus/index.ts';
 import {
-  createMemoryAddressBook,
   createMesh,
   generateSealingKey,
   generateSigningKey,
@@ -27,17 +27,14 @@ import {
 } from '../../../../mesh/index.ts';
 import { verifyMember } from '../../../../mesh/identity/member-verification.ts';
 import { LAN } from '../../../../mesh/timing.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  ok,
-} from '../../../../runtime/index.ts';
-import type { RingLogger, SimulatedPeer, Simulation } from '../../../../runtime/index.ts';
+import { createActorSystem, ok } from '../../../../runtime/index.ts';
 import { createSimulatedNetwork } from '../../../simulation/simulated-network.ts';
 import type { SimulatedNetwork } from '../../../simulation/simulated-network.ts';
 import { createSimulatedSigner } from '../../../simulation/simulated-signer.ts';
 import { createMemoryStore, type MemoryStore } from '../../objects/memory-store.ts';
+import { createRingLogger, type RingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from '../../../runtime/simulator/simulation.ts';
+import type { SimulatedPeer } from '../../../runtime/simulator/simulated-peer.ts';
 
 export const DAY_MS = 86_400_000;
 export const HOUR_MS = 3_600_000;

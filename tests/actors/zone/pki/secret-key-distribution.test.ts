@@ -11,10 +11,12 @@ import type { SecretKeyring } from '../../../../actors/zone/pki/secret-key-distr
 import { newestKeyRecord } from '../../../../actors/zone/pki/secret-keys.ts';
 import type { Store } from '../../../../consensus/index.ts';
 import { generateSealingKey } from '../../../../mesh/index.ts';
-import { createRingLogger, createSimulation, ok } from '../../../../runtime/index.ts';
+import { ok } from '../../../../runtime/index.ts';
 import { spawnOn } from '../../../runtime/simulated-system.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { peerText } from '../../objects/stored-values.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const data = { code: Buffer.from('open sesame').toString('base64') };
 

@@ -7,13 +7,11 @@ import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { schedulerActor } from '../../../../actors/zone/scheduling/scheduler-actor.ts';
 import { OPERATIONS_LIMIT } from '../../../../consensus/store/transaction.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-} from '../../../../runtime/index.ts';
+import { createActorSystem } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { createCluster, testDeployment, testNode, type Cluster } from '../replication/cluster.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 const big = (cpu: string, app = 'big') => ({
   template: {

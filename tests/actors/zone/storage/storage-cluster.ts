@@ -13,11 +13,12 @@ import type { VolumeDisk } from '../../../../actors/node/containers/volumes/volu
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
 import { LOCAL_STORAGE_KEY } from '../../../../actors/objects/storage/volume-claims.ts';
 import { storageDuties } from '../../../../actors/zone/storage/storage-duties.ts';
-import { createRingLogger, ok, spawnQueue } from '../../../../runtime/index.ts';
+import { ok, spawnQueue } from '../../../../runtime/index.ts';
 import { createSimulatedVolumeHost } from '../../../simulation/simulated-volume-disk.ts';
 import type { SimulatedVolumeHost } from '../../../simulation/simulated-volume-disk.ts';
 import type { ZonePeer } from '../duties/zone.ts';
 import { createCluster, testNode, type Cluster } from '../replication/cluster.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 export interface StorageCluster extends Cluster {
   readonly host: (node: string) => SimulatedVolumeHost;

@@ -14,10 +14,10 @@ import {
 import { frontProxyKeys } from '../../../../actors/zone/pki/front-proxy/front-proxy-keys.ts';
 import { keepUsers, obsoleteKeys } from '../../../../actors/zone/users/user-upkeep.ts';
 import type { FederationLinks } from '../../../../mesh/index.ts';
-import { createRingLogger } from '../../../../runtime/index.ts';
 import { spawnOn } from '../../../runtime/simulated-system.ts';
 import { recordsOf, viewOf } from '../../objects/view-of.ts';
 import { createZone } from '../duties/zone.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 const EXPIRED = { type: 'token', user: 'ci', groups: [], createdAtMs: 0, expiresAtMs: 0 };
 

@@ -6,7 +6,8 @@ import { createAuthorization } from '../../../../actors/api/authorization/author
 import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 import { createPeerWriteGuard } from '../../../../actors/peer/write-guard.ts';
 import type { ProposalGuard, Store } from '../../../../consensus/index.ts';
-import { createRingLogger, failed, type Clock } from '../../../../runtime/index.ts';
+import { failed, type Clock } from '../../../../runtime/index.ts';
+import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 
 /** As a peer makes it, for a zone without admission where each peer is named by its id. */
 export function judgeOf(

@@ -21,11 +21,11 @@ import { podRangeKey } from '../../../../actors/node/containers/node-status/pod-
 import { replicationDuties } from '../../../../actors/zone/replication/replication-duties.ts';
 import { schedulingDuties } from '../../../../actors/zone/scheduling/scheduler-actor.ts';
 import type { Operation, Store, Transaction } from '../../../../consensus/index.ts';
-import { createSimulation } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { NO_USAGE, testNode } from '../replication/cluster.ts';
 import { judgeOf } from './guarded-store.ts';
 import { asStored } from '../../../stored-objects.ts';
+import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 interface Proposed {
   readonly peer: string;

@@ -7,6 +7,7 @@
 
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { orUndefined } from '../../../../../runtime/index.ts';
 import type { StopHook } from '../../driver/graceful-stop.ts';
 
 export interface FencedPod {
@@ -91,11 +92,7 @@ export const writeFired = (directory: string, uid: string, atMs: number): void =
 
 /** This file only explains why a pod ended, so a damaged one is treated as missing. */
 export function readFired(directory: string, uid: string): number | undefined {
-  try {
-    return read(join(directory, `${uid}${ENDING.fired}`)) as number | undefined;
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => read(join(directory, `${uid}${ENDING.fired}`)) as number | undefined);
 }
 
 export const forgetFired = (directory: string, uid: string): void =>

@@ -1,6 +1,6 @@
 // The gRPC messages of the kubelet's device plugin API, v1beta1, with Kubernetes' field numbers. Pure.
 
-import protobuf from 'protobufjs/light.js';
+import { protobufCodec } from '../../protobuf-codec.ts';
 
 const one = (id: number, type: string): protobuf.IField => ({ id, type });
 const many = (id: number, type: string): protobuf.IField => ({ id, type, rule: 'repeated' });
@@ -41,9 +41,9 @@ const FIELDS = {
   Allocations: { containers: many(1, 'Allocation') },
 };
 
-const root = protobuf.Root.fromJSON({
+const MESSAGES = {
   nested: Object.fromEntries(Object.entries(FIELDS).map(([name, fields]) => [name, { fields }])),
-});
+};
 
 interface Ids {
   readonly ids: readonly string[];
@@ -92,19 +92,10 @@ export interface Method<Request, Response> {
   readonly responseDeserialize: (bytes: Buffer) => Response;
 }
 
-function encode(name: keyof Messages, value: object): Buffer {
-  const type = root.lookupType(name);
-  return Buffer.from(type.encode(type.fromObject(value)).finish());
-}
-
-function decode<N extends keyof Messages>(name: N, bytes: Buffer): Messages[N] {
-  const type = root.lookupType(name);
-  return type.toObject(type.decode(bytes), {
-    defaults: true,
-    arrays: true,
-    objects: true,
-  }) as Messages[N];
-}
+const codec = protobufCodec(MESSAGES, { defaults: true, arrays: true, objects: true });
+const { encode } = codec;
+const decode = <N extends keyof Messages>(name: N, bytes: Buffer): Messages[N] =>
+  codec.decode(name, bytes) as Messages[N];
 
 const method = <I extends keyof Messages, O extends keyof Messages>(
   name: string,

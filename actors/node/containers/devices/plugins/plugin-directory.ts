@@ -1,6 +1,6 @@
 // Adapter: discovers and calls the DRA drivers on this machine.
 
-import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
+import { failed, failedWith, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Clock, Logger, Result } from '../../../../../runtime/index.ts';
 import type { PreparedDevice } from '../claim-records.ts';
 import type { DevicePlugin, DevicePlugins, NamedClaim } from './device-plugins.ts';
@@ -36,7 +36,7 @@ function pluginAt(socket: PluginSocket): DevicePlugin {
     failed(
       new SkeinError('unavailable', `the driver returned no result for resourceclaim "${name}"`),
     );
-  const refused = (error: string): Result<never> => failed(new SkeinError('unavailable', error));
+  const refused = (error: string): Result<never> => failedWith('unavailable', error);
   const requestFor = ({ namespace, name, uid }: NamedClaim) => ({
     claims: [{ namespace, name, uid }],
   });

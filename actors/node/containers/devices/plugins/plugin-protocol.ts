@@ -1,14 +1,14 @@
 // The gRPC messages between a node and its DRA drivers, with Kubernetes' names and field numbers. Drivers and their
 // tests use both directions.
 
-import protobuf from 'protobufjs/light.js';
+import { protobufCodec } from '../../protobuf-codec.ts';
 
 const text = (id: number) => ({ id, type: 'string' });
 const texts = (id: number) => ({ id, type: 'string', rule: 'repeated' });
 type Fields = Readonly<Record<string, protobuf.IField & { readonly keyType?: string }>>;
 const message = (fields: Fields) => ({ fields });
 
-const root = protobuf.Root.fromJSON({
+const MESSAGES = {
   nested: {
     InfoRequest: message({}),
     PluginInfo: message({
@@ -42,7 +42,7 @@ const root = protobuf.Root.fromJSON({
       claims: { id: 1, keyType: 'string', type: 'UnprepareOutcome' },
     }),
   },
-});
+};
 
 export interface PluginInfo {
   readonly type: string;
@@ -125,12 +125,4 @@ export const SUPPORTED_VERSION = 'v1.DRAPlugin';
 
 const READING = { longs: Number, defaults: true, arrays: true, objects: true } as const;
 
-export function encodeMessage(name: MessageName, value: object): Buffer {
-  const type = root.lookupType(name);
-  return Buffer.from(type.encode(type.fromObject(value)).finish());
-}
-
-export function decodeMessage(name: MessageName, bytes: Uint8Array): object {
-  const type = root.lookupType(name);
-  return type.toObject(type.decode(bytes), READING);
-}
+export const { encode: encodeMessage, decode: decodeMessage } = protobufCodec(MESSAGES, READING);

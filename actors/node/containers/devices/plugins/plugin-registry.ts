@@ -5,7 +5,14 @@
 import { watch, type FSWatcher } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { isAbsolute, join } from 'node:path';
-import { failed, ok, SkeinError, untilSharedWakeup, wait } from '../../../../../runtime/index.ts';
+import {
+  failed,
+  ok,
+  orUndefined,
+  SkeinError,
+  untilSharedWakeup,
+  wait,
+} from '../../../../../runtime/index.ts';
 import type { Clock, Logger, Result, Timer } from '../../../../../runtime/index.ts';
 import type { PluginInfo } from './plugin-protocol.ts';
 import { openPluginSocket } from './plugin-socket.ts';
@@ -133,11 +140,7 @@ export function openPluginRegistry<P>(
 
 /** Undefined if the directory is missing, or the kernel has no watch left. */
 function watchDirectory(directory: string, onChange: () => void): FSWatcher | undefined {
-  try {
-    return watch(directory, { persistent: false }, onChange).on('error', onChange);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => watch(directory, { persistent: false }, onChange).on('error', onChange));
 }
 
 /** The identity of each socket file, by name, to distinguish it from an earlier socket with the same name. */

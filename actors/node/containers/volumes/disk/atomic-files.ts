@@ -17,16 +17,10 @@ import {
   writeFile,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import type { WrittenFile } from '../volume-disk.ts';
+import type { WrittenFile, PodUser } from '../volume-disk.ts';
 
 const DATA = '..data';
 const NEXT_DATA = '..data_tmp';
-
-/** The owner of the files; -1 keeps the peer's user. */
-export interface Ownership {
-  readonly uid: number;
-  readonly gid: number;
-}
 
 /** The name of the directory that has the current files. */
 export const currentVersion = (directory: string): Promise<string | undefined> =>
@@ -39,7 +33,7 @@ export const currentVersion = (directory: string): Promise<string | undefined> =
 export async function writeTogether(
   directory: string,
   files: readonly WrittenFile[],
-  { uid, gid }: Ownership,
+  { uid, gid }: PodUser,
   pinned: () => Promise<readonly string[]>,
 ): Promise<void> {
   const current = await currentVersion(directory);

@@ -3,7 +3,7 @@
 import { mkdtemp, readFile, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { asSkeinError, failed, ok, SkeinError, type Result } from '../../../../../runtime/index.ts';
+import { asSkeinError, failed, failedWith, ok, type Result } from '../../../../../runtime/index.ts';
 import type { BlockDevices } from '../block-devices.ts';
 import { runSystemTool } from './system-tool.ts';
 
@@ -22,7 +22,7 @@ const FORMAT_ARGUMENTS = new Map([
   ['btrfs', ['-K']],
 ]);
 
-const refuse = (message: string): Result<never> => failed(new SkeinError('invalid', message));
+const refuse = (message: string): Result<never> => failedWith('invalid', message);
 
 export const nodeBlockDevices: BlockDevices = {
   fileSystem: (...args) =>

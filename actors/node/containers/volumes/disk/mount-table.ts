@@ -80,7 +80,6 @@ const UNMOUNT_TIMEOUT_MS = 20_000;
 export async function unmountBelow(path: string): Promise<void> {
   for (const target of await mountsBelow(path)) {
     const args = ['--no-canonicalize', '--lazy', target];
-    const done = await runSystemTool(UNMOUNT_TIMEOUT_MS, 'umount', args);
-    if (!done.ok) throw done.error;
+    unwrap(await runSystemTool(UNMOUNT_TIMEOUT_MS, 'umount', args));
   }
 }

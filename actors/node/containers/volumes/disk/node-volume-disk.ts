@@ -25,8 +25,8 @@ import { asSkeinError, createTurns, failed, ok } from '../../../../../runtime/in
 import type { Logger, Result } from '../../../../../runtime/index.ts';
 import { LOCAL_PROVISIONER } from '../../../../objects/storage/volume-claims.ts';
 import type { EmptyPlan } from '../empty-plan.ts';
-import type { VolumeDisk, VolumeLocation, WrittenFile } from '../volume-disk.ts';
-import { currentVersion, writeTogether, type Ownership } from './atomic-files.ts';
+import type { VolumeDisk, VolumeLocation, WrittenFile, PodUser } from '../volume-disk.ts';
+import { currentVersion, writeTogether } from './atomic-files.ts';
 import { directoryUsage } from './directory-usage.ts';
 import { createFileWorker } from './file-worker.ts';
 import { mayMount, mountMemory, mountsBelow, unmountBelow } from './mount-table.ts';
@@ -131,7 +131,7 @@ export function createNodeVolumeDisk(options: NodeVolumeDiskOptions): VolumeDisk
     await makeTraversableDirectory(directory, top);
     return podDirectoryIn(top, podUid, await userOfPod(pods, podUid));
   };
-  const ownerOf = async ({ podUid, group }: VolumeLocation): Promise<Ownership> => {
+  const ownerOf = async ({ podUid, group }: VolumeLocation): Promise<PodUser> => {
     const { uid, gid } = await userOfPod(pods, podUid);
     return { uid, gid: group ?? gid };
   };

@@ -6,13 +6,12 @@
 import { chmod, chown, lstat, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { PodUser } from '../volume-disk.ts';
-import type { Ownership } from './atomic-files.ts';
 
 /** A directory mode that lets pods' users traverse the directory, but not list it. */
 export const TRAVERSE_MODE = 0o711;
 const FOR_GROUP = 0o710;
 const USER_FILE = '.user';
-const NOBODY_YET: Ownership = { uid: -1, gid: -1 };
+const NOBODY_YET: PodUser = { uid: -1, gid: -1 };
 
 export async function makeTraversableDirectory(...paths: readonly string[]): Promise<void> {
   for (const path of paths) {
@@ -22,11 +21,7 @@ export async function makeTraversableDirectory(...paths: readonly string[]): Pro
 }
 
 /** The directory of a pod below `top`, which is private until its user is known. */
-export async function podDirectoryIn(
-  top: string,
-  podUid: string,
-  user: Ownership,
-): Promise<string> {
+export async function podDirectoryIn(top: string, podUid: string, user: PodUser): Promise<string> {
   const path = join(top, podUid);
   if ((await mkdir(path, { recursive: true, mode: 0o700 })) !== undefined && user.gid !== -1) {
     await letThrough(path, user.gid);
@@ -40,7 +35,7 @@ const letThrough = async (path: string, gid: number): Promise<void> => {
 };
 
 /** The user of the pod. It is stored in a file beside the volumes, because the volumes outlive a run of the peer. */
-export async function userOfPod(pods: string, podUid: string): Promise<Ownership> {
+export async function userOfPod(pods: string, podUid: string): Promise<PodUser> {
   try {
     return JSON.parse(await readFile(join(pods, podUid, USER_FILE), 'utf8')) as PodUser;
   } catch {

@@ -2,6 +2,7 @@
 
 import { readlinkSync } from 'node:fs';
 import { join, sep } from 'node:path';
+import { orUndefined } from '../../../../../runtime/index.ts';
 import { readMounts, type MountPoint } from './mount-table.ts';
 
 /** File system types that are in memory, or synthesised by the kernel. */
@@ -55,9 +56,5 @@ export async function foreignMountOf(path: string, home: string): Promise<string
 }
 
 function linkAt(path: string): string | undefined {
-  try {
-    return readlinkSync(path);
-  } catch {
-    return undefined;
-  }
+  return orUndefined(() => readlinkSync(path));
 }

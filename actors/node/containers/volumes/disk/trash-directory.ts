@@ -8,13 +8,15 @@
 // Earlier releases ignore the directory, because its name is not that of a volume.
 
 import { randomBytes } from 'node:crypto';
-import { lstat, mkdir, open, readdir, readFile, rename, rm, stat, statfs } from 'node:fs/promises';
+import { lstat, mkdir, readdir, readFile, rename, rm, stat, statfs } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import {
   asSkeinError,
   createTurns,
   failed,
+  flushPath,
   ok,
+  parseJson,
   SkeinError,
   writeFileAtomic,
   type Result,
@@ -68,20 +70,7 @@ const exists = async (path: string): Promise<boolean> =>
 /** Undefined for a missing or damaged file. */
 async function readJsonFile(path: string): Promise<unknown> {
   const text = await unlessMissing(readFile(path, 'utf8'));
-  try {
-    return JSON.parse(text ?? '');
-  } catch {
-    return undefined;
-  }
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const handle = await open(path);
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  return parseJson(text ?? '');
 }
 
 const attempt = <T>(act: () => Promise<T>): Promise<Result<T>> =>
@@ -139,7 +128,7 @@ export function createTrashDirectory(directory: string, provisioner: string): Tr
     await inTurn(async () => {
       // Without the rename, an interrupted erasure would leave a part of the data to be undeleted.
       await unlessMissing(rename(fileOf(id, 'data'), fileOf(id, 'erasing')));
-      await unlessMissing(syncDirectory(trash));
+      await unlessMissing(flushPath(trash));
       await rm(fileOf(id, 'json'), { force: true });
     });
     listener?.changed();
@@ -161,8 +150,8 @@ export function createTrashDirectory(directory: string, provisioner: string): Tr
       if (hasCode(error, 'ENOSPC', 'EDQUOT')) return false;
       throw error;
     }
-    await syncDirectory(trash);
-    await syncDirectory(directory);
+    await flushPath(trash);
+    await flushPath(directory);
     listener?.changed();
     return true;
   };
@@ -178,8 +167,8 @@ export function createTrashDirectory(directory: string, provisioner: string): Tr
     await prepare?.(data);
     await write(fileOf(id, 'json'), { ...record, undeletedAs: volume });
     await rename(data, path);
-    await syncDirectory(directory);
-    await syncDirectory(trash);
+    await flushPath(directory);
+    await flushPath(trash);
     listener?.changed();
   };
 

@@ -38,9 +38,7 @@ function rejectionOf(outcome: CallOutcome, isIgnored: boolean): Labels | undefin
 
 function found<T>(known: Map<string, T>, labels: Labels, create: () => T): T {
   const key = JSON.stringify(labels);
-  const row = known.get(key) ?? create();
-  known.set(key, row);
-  return row;
+  return known.getOrInsertComputed(key, create);
 }
 
 export function createWebhookMeter(): WebhookMeter {

@@ -6,7 +6,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openPluginDirectory } from '../../../../../actors/node/containers/devices/plugins/plugin-directory.ts';
-import { createRingLogger, type Clock } from '../../../../../runtime/index.ts';
+import type { Clock } from '../../../../../runtime/index.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 describe('an empty registration directory', () => {
   it('is read once a minute, and within a second of a change', async () => {

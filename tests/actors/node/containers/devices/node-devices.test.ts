@@ -11,12 +11,13 @@ import type { NodeDevices } from '../../../../../actors/node/containers/devices/
 import { openPluginDirectory } from '../../../../../actors/node/containers/devices/plugins/plugin-directory.ts';
 import type { Objects } from '../../../../../actors/objects/objects.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
-import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../../runtime/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { valueOf } from '../driver-compliance.ts';
 import { startFakeDriver, type FakeDriver } from './fake-driver.ts';
 import { until } from '../../../../until.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 const NAME = 'gpu.example.com';
 

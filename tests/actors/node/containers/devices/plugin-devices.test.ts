@@ -13,11 +13,12 @@ import {
 import { registrationServer } from '../../../../../actors/node/containers/devices/extended/registration-server.ts';
 import { createMachineRecordsFile } from '../../../../../actors/node/containers/machine-records-file.ts';
 import { reportedNode } from '../../../../../actors/node/containers/node-status/node-report.ts';
-import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../../runtime/index.ts';
 import { asStored } from '../../../../stored-objects.ts';
 import { eventually } from '../../../../until.ts';
 import { valueOf } from '../driver-compliance.ts';
 import { RESOURCE, startFakePlugin, type FakePlugin } from './fake-plugin.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 const asking = (name: string, count: number, more: Partial<Container> = {}): Container => ({
   name,

@@ -9,13 +9,10 @@ import type { Victim } from '../../../../../actors/node/containers/pressure/recl
 import type { PodDisk } from '../../../../../actors/node/containers/pressure/storage-limits.ts';
 import type { MachineState } from '../../../../../actors/objects/containers/machine-state.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  ok,
-} from '../../../../../runtime/index.ts';
+import { createActorSystem, ok } from '../../../../../runtime/index.ts';
 import { asStored } from '../../../../stored-objects.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const GIB = 1024 ** 3;
 

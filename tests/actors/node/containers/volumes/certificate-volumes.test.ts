@@ -11,8 +11,7 @@ import { createPodKey } from '../../../../../actors/node/containers/volumes/node
 import { createNodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { NodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
 import { refuseOwn } from '../../../../../actors/zone/write-guard/own-writes.ts';
-import { createRingLogger, createSimulation, ok } from '../../../../../runtime/index.ts';
-import type { SimulatedPeer, Simulation } from '../../../../../runtime/index.ts';
+import { ok } from '../../../../../runtime/index.ts';
 import {
   answer,
   createAuthority,
@@ -23,6 +22,9 @@ import {
 import { valueOf } from '../driver-compliance.ts';
 import { createStoredObjects, type StoredObjects } from '../stored-objects.ts';
 import { makeDiskHarness, type DiskHarness } from './disk-harness.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from '../../../../runtime/simulator/simulation.ts';
+import type { SimulatedPeer } from '../../../../runtime/simulator/simulated-peer.ts';
 
 type Request = Stored<'PodCertificateRequest'>;
 

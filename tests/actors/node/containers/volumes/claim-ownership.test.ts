@@ -7,11 +7,12 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { PodSandbox } from '../../../../../actors/node/containers/driver/container-driver.ts';
 import { createNodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
 import type { NodeVolumes } from '../../../../../actors/node/containers/volumes/node-volumes.ts';
-import { createRingLogger, createSimulation } from '../../../../../runtime/index.ts';
 import { valueOf } from '../driver-compliance.ts';
 import { createStoredObjects, type StoredObjects } from '../stored-objects.ts';
 import { makeDiskHarness, needsMounts, type DiskHarness } from './disk-harness.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 describe('a claim with fsGroup', () => {
   const FS_GROUP = 4_321;

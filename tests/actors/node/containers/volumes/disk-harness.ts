@@ -7,9 +7,10 @@ import { join } from 'node:path';
 import { createNodeVolumeDisk } from '../../../../../actors/node/containers/volumes/disk/node-volume-disk.ts';
 import { mountsBelow } from '../../../../../actors/node/containers/volumes/disk/mount-table.ts';
 import type { VolumeDisk } from '../../../../../actors/node/containers/volumes/volume-disk.ts';
-import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../../runtime/index.ts';
 import { valueOf } from '../driver-compliance.ts';
 import { needsLinux, needsRoot } from '../../../../skip-because.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 export interface DiskHarness {
   readonly disk: VolumeDisk;

@@ -21,18 +21,14 @@ import { mountsBelow } from '../../../../../actors/node/containers/volumes/disk/
 import { createNodeVolumeDisk } from '../../../../../actors/node/containers/volumes/disk/node-volume-disk.ts';
 import { createNodeVolumeMounts } from '../../../../../actors/node/containers/volumes/disk/node-volume-mounts.ts';
 import type { VolumeMounts } from '../../../../../actors/node/containers/volumes/volume-mounts.ts';
-import {
-  createRingLogger,
-  createSystemClock,
-  failed,
-  SkeinError,
-} from '../../../../../runtime/index.ts';
+import { createSystemClock, failed, SkeinError } from '../../../../../runtime/index.ts';
 import { HANG_MS } from '../../../../timeouts.ts';
 import { valueOf } from '../driver-compliance.ts';
 import { needsMounts } from './disk-harness.ts';
 import { mountHung } from './hung-mount.ts';
 import '../../../../program.ts';
 import { skipBecause } from '../../../../skip-because.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 const log = createRingLogger(createSystemClock());
 

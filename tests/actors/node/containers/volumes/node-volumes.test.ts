@@ -16,18 +16,15 @@ import type { PodSandbox } from '../../../../../actors/node/containers/driver/co
 import type { AccountClaims } from '../../../../../actors/objects/pki/account-claims.ts';
 import type { VolumeDisk } from '../../../../../actors/node/containers/volumes/volume-disk.ts';
 import type { VolumeAttacher } from '../../../../../actors/objects/storage/volume-attacher.ts';
-import {
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../../runtime/index.ts';
-import type { Result, SimulatedPeer, Simulation } from '../../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
+import type { Result } from '../../../../../runtime/index.ts';
 import { valueOf } from '../driver-compliance.ts';
 import { createStoredObjects, type StoredObjects } from '../stored-objects.ts';
 import { makeDiskHarness, type DiskHarness } from './disk-harness.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation, type Simulation } from '../../../../runtime/simulator/simulation.ts';
+import type { SimulatedPeer } from '../../../../runtime/simulator/simulated-peer.ts';
 
 const sandbox: PodSandbox = {
   config: {

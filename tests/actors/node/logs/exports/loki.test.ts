@@ -19,11 +19,11 @@ import type { LokiStream } from '../../../../../actors/node/logs/exports/loki-li
 import { createLokiTarget } from '../../../../../actors/node/logs/exports/loki-target.ts';
 import type { OwnFile } from '../../../../../actors/node/logs/replicas/own-logs.ts';
 import {
-  createRingLogger,
   createSystemClock,
   requestedWaitMs,
   type SkeinError,
 } from '../../../../../runtime/index.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 describe('logs that are exported to Loki', () => {
   let directory: string;

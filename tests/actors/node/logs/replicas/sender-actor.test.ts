@@ -7,14 +7,10 @@ import { logReplicationProtocol } from '../../../../../actors/node/logs/replicas
 import type { HeldLogReplicas } from '../../../../../actors/node/logs/replicas/held-replicas.ts';
 import type { OwnFile, OwnLogs } from '../../../../../actors/node/logs/replicas/own-logs.ts';
 import type { Member } from '../../../../../mesh/index.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  formatAddress,
-  SkeinError,
-} from '../../../../../runtime/index.ts';
+import { createActorSystem, formatAddress, SkeinError } from '../../../../../runtime/index.ts';
 import type { ActorRef, Address } from '../../../../../runtime/index.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const SECOND_MS = 1_000;
 

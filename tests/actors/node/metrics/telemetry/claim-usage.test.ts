@@ -10,8 +10,9 @@ import { createDirectoryMeter } from '../../../../../actors/node/metrics/telemet
 import { claimSeries } from '../../../../../actors/node/metrics/telemetry/exporters/machine-text.ts';
 import { createClaimMeter } from '../../../../../actors/node/metrics/telemetry/exporters/measure-machine.ts';
 import type { MetricFamily } from '../../../../../actors/node/metrics/telemetry/peer/metric-family.ts';
-import { createSimulation, createSystemClock, wait } from '../../../../../runtime/index.ts';
+import { createSystemClock, wait } from '../../../../../runtime/index.ts';
 import { eventually } from '../../../../until.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const MIB = 1024 ** 2;
 

@@ -11,12 +11,10 @@ import {
   replicaMetrics,
 } from '../../../../../actors/node/metrics/telemetry/peer/peer-metrics.ts';
 import type { Member } from '../../../../../mesh/index.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-} from '../../../../../runtime/index.ts';
+import { createActorSystem } from '../../../../../runtime/index.ts';
 import { asStored } from '../../../../stored-objects.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 describe('measurements', () => {
   it('are printed as Prometheus reads them', () => {

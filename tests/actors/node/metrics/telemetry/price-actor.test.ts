@@ -3,14 +3,14 @@ import { priceActor } from '../../../../../actors/node/metrics/telemetry/price-a
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import {
   createActorSystem,
-  createRingLogger,
-  createSimulation,
   failed,
   ok,
   SkeinError,
   type Result,
 } from '../../../../../runtime/index.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 describe('the price of a machine', () => {
   it('follows its file each minute, and stays while that cannot be read', async () => {

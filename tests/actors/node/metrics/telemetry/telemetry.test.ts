@@ -13,12 +13,10 @@ import { storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import { createObjects } from '../../../../../actors/objects/store/object-store.ts';
 import type { Stored } from '../../../../../actors/kinds/kinds.ts';
 import type { NodeFacts } from '../../../../../mesh/index.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-} from '../../../../../runtime/index.ts';
+import { createActorSystem } from '../../../../../runtime/index.ts';
 import { asStored } from '../../../../stored-objects.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const node = (over: Partial<Stored<'Node'>> = {}): Stored<'Node'> =>
   asStored({

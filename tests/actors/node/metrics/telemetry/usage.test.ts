@@ -12,11 +12,9 @@ import { createUsageCollection } from '../../../../../actors/node/metrics/teleme
 import { usageBetween } from '../../../../../actors/node/metrics/telemetry/usage-report.ts';
 import type { UsageSample } from '../../../../../actors/node/metrics/telemetry/usage-report.ts';
 import type { Member } from '../../../../../mesh/index.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-} from '../../../../../runtime/index.ts';
+import { createActorSystem } from '../../../../../runtime/index.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const MIB = 1024 ** 2;
 

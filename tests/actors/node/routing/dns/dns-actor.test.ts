@@ -3,16 +3,11 @@
 import assert from 'node:assert/strict';
 import { encode } from 'dns-packet';
 import { dnsActor } from '../../../../../actors/node/routing/dns/dns-actor.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../../runtime/index.ts';
+import { createActorSystem, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import { FIRST_NETWORK } from '../../../../../actors/objects/routing/zone-network.ts';
 import { view } from './cluster-zone.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 describe('the cluster DNS address', () => {
   it('is bound as soon as it is free, and released at the end', async () => {

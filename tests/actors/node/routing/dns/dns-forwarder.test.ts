@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { encode } from 'dns-packet';
 import { createDnsForwarder } from '../../../../../actors/node/routing/dns/dns-forwarder.ts';
-import { createSeededRandom, createSimulation, wait } from '../../../../../runtime/index.ts';
+import { createSeededRandom, wait } from '../../../../../runtime/index.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const question = encode({
   type: 'query',

@@ -17,12 +17,12 @@ import { createPodPathTable } from '../../../../../actors/node/routing/pod-netwo
 import {
   createActorSystem,
   createImmediateDispatcher,
-  createRingLogger,
   createSystemRandom,
 } from '../../../../../runtime/index.ts';
 import { apartNetworks, type MachineNetwork } from '../../../../containerd/machine-network.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
 import { createOwnTime } from '../../../../own-time.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 const run = promisify(execFile);
 const PROGRAM = fileURLToPath(new URL('name-process.js', import.meta.url));

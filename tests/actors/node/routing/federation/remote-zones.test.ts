@@ -18,10 +18,11 @@ import type { Charter } from '../../../../../actors/objects/federation/charter.t
 import { acceptCrossZoneConnections } from '../../../../../actors/objects/federation/cross-zone-connection.ts';
 import { countsKey } from '../../../../../actors/objects/federation/zone-records.ts';
 import type { FederationLinks } from '../../../../../mesh/index.ts';
-import { createSimulation, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import { connectedPair } from '../../../../mesh/federation/connected-pair.ts';
 import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const names = ['aws', 'office', 'paris'];
 const entry = { cluster: '', membershipKey: '', apiAuthority: '', addresses: [] };

@@ -10,8 +10,9 @@ import { createNftProcess } from '../../../../../actors/node/routing/nftables/nf
 import { ruleSections } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
 import { createRulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
 import type { RulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
-import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../../runtime/index.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 const run = promisify(execFile);
 

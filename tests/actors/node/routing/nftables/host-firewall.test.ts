@@ -15,7 +15,9 @@ import {
   firewallChains,
   type FirewallChain,
 } from '../../../../../actors/objects/routing/host-firewall.ts';
-import { createRingLogger, createSimulation, ok } from '../../../../../runtime/index.ts';
+import { ok } from '../../../../../runtime/index.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const settings = { pods: ['10.244.0.0/16'], podPort: 7480, trustsLan: false };
 const OURS = '-m comment --comment skein -j ACCEPT';

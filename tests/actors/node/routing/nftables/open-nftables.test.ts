@@ -3,7 +3,9 @@
 import assert from 'node:assert/strict';
 import { openNftables } from '../../../../../actors/node/routing/nftables/open-nftables.ts';
 import { FIRST_NETWORK } from '../../../../../actors/objects/routing/zone-network.ts';
-import { createRingLogger, createSimulation, ok } from '../../../../../runtime/index.ts';
+import { ok } from '../../../../../runtime/index.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 describe('the firewall of a machine', () => {
   it('is not asked again while it has not answered', async () => {

@@ -4,13 +4,9 @@ import assert from 'node:assert/strict';
 import { ruleSections } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
 import type { NftProgram } from '../../../../../actors/node/routing/nftables/nft-port.ts';
 import { createRulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
-import {
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 function start() {
   const simulation = createSimulation(1);

@@ -7,9 +7,9 @@ import type { NftProgram } from '../../../../../actors/node/routing/nftables/nft
 import type { RulesetChange } from '../../../../../actors/node/routing/nftables/ruleset.ts';
 import { createRulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
 import type { RulesetWriter } from '../../../../../actors/node/routing/nftables/ruleset-writer.ts';
-import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
-import type { RingLogger } from '../../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../../runtime/index.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
+import { createRingLogger, type RingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 /** The two elements for one Service port: its frontend, and its endpoint. */
 const service = (place: number, port: number | string): readonly RulesetChange[] => {

@@ -8,7 +8,8 @@ import {
   isFromRange,
   withLength,
 } from '../../../../../actors/node/routing/pod-network/mesh-frames.ts';
-import { createSimulation, ok } from '../../../../../runtime/index.ts';
+import { ok } from '../../../../../runtime/index.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const B = '0a:58:0a:f4:02:00';
 const neighbour = { peer: 'b', linkAddress: B, ranges: ['10.244.2.0/24'] };

@@ -7,18 +7,13 @@ import { createPodNetworkMemory } from '../../../../../actors/node/routing/pod-n
 import type { PodNetworkOptions } from '../../../../../actors/node/routing/pod-network/pod-network-state.ts';
 import { createPodPathTable } from '../../../../../actors/node/routing/pod-network/pod-paths.ts';
 import type { LinkReport, Member, MemberEvent, MemberStatus } from '../../../../../mesh/index.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../../runtime/index.ts';
+import { createActorSystem, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import { networkKey } from '../../../../../actors/objects/routing/zone-network.ts';
 import type { ZoneNetwork } from '../../../../../actors/objects/routing/zone-network.ts';
 import { createMemoryStore, type MemoryStore } from '../../../objects/memory-store.ts';
 import { viewOf } from '../../../objects/view-of.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 describe('pods on a machine', () => {
   /** What keeps them from starting after some seconds; undefined when nothing does. */

@@ -15,15 +15,12 @@ import {
 import { CLUSTER_POLICY } from '../../../../../actors/node/routing/policies/policies-in-view.ts';
 import { policyRuleSection } from '../../../../../actors/node/routing/policies/base-rules.ts';
 import { createRunningPods } from '../../../../../actors/node/routing/policies/running-pods.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  ok,
-} from '../../../../../runtime/index.ts';
+import { createActorSystem, ok } from '../../../../../runtime/index.ts';
 import type { ActorRef, Result } from '../../../../../runtime/index.ts';
 import { cases, people, type Person } from './policy-cases.ts';
 import { createPolicyCluster, kindOf, podOf } from './policy-cluster.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 /** Sets with their elements, and chains. What is not there cannot be used. */
 function createKernel() {

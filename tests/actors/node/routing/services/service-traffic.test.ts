@@ -15,11 +15,11 @@ import { createKernelServices } from '../../../../../actors/node/routing/service
 import type { KernelServices } from '../../../../../actors/node/routing/services/kernel-services.ts';
 import type { MachineShell } from '../../../../../actors/node/routing/services/machine-shell.ts';
 import type { Frontend } from '../../../../../actors/node/routing/services/frontends.ts';
-import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
-import type { RingLogger } from '../../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../../runtime/index.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
 import { sendInit } from './sctp-packets.ts';
 import { createServiceNetworks, type Question, type ServiceNetworks } from './service-networks.ts';
+import { createRingLogger, type RingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 const SERVICES = { ip: '10.96.0.1', ip6: 'fd00:96::1' };
 

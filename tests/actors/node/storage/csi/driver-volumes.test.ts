@@ -26,7 +26,6 @@ import { createObjects } from '../../../../../actors/objects/store/object-store.
 import { attachmentName } from '../../../../../actors/objects/storage/volume-attachments.ts';
 import { bound } from '../../../../../actors/objects/storage/volume-claims.ts';
 import {
-  createRingLogger,
   createSystemClock,
   createSystemRandom,
   ok,
@@ -40,6 +39,7 @@ import { valueOf } from '../../containers/driver-compliance.ts';
 import { needsMounts } from '../../containers/volumes/disk-harness.ts';
 import { skipBecause } from '../../../../skip-because.ts';
 import { until } from '../../../../until.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 const DRIVER = 'test.skein.dev';
 const NODE = 'n1';

@@ -8,16 +8,12 @@ import {
   volumeReplicasKey,
   encodeVolumeReplicas,
 } from '../../../../../actors/objects/storage/volume-replicas.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../../runtime/index.ts';
-import type { ActorSystem, Result, SimulatedPeer } from '../../../../../runtime/index.ts';
+import { createActorSystem, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
+import type { ActorSystem, Result } from '../../../../../runtime/index.ts';
 import { createStoredObjects } from '../../containers/stored-objects.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
+import type { SimulatedPeer } from '../../../../runtime/simulator/simulated-peer.ts';
 
 const systemOf = ({ clock, random, dispatcher }: SimulatedPeer): ActorSystem => {
   const log = createRingLogger(clock);

@@ -7,7 +7,8 @@ import {
   sendSnapshot,
 } from '../../../../../actors/node/storage/geo/snapshot-transfer.ts';
 import { snapshotName } from '../../../../../actors/objects/storage/geo-protocol.ts';
-import { createSimulation, ok as succeeded } from '../../../../../runtime/index.ts';
+import { ok as succeeded } from '../../../../../runtime/index.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const MB = 1_000_000;
 const offer = { snapshot: snapshotName(0, 1), isDelta: false, isLeaseHeld: false };

@@ -8,19 +8,15 @@ import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation
 import type { ReplicatedClaim } from '../../../../../actors/objects/federation/charter.ts';
 import { snapshotName } from '../../../../../actors/objects/storage/geo-protocol.ts';
 import type { PullRequest } from '../../../../../actors/objects/storage/geo-protocol.ts';
-import {
-  duplexOf,
-  createRingLogger,
-  createSimulation,
-  ok,
-  unwrap,
-} from '../../../../../runtime/index.ts';
+import { duplexOf, ok, unwrap } from '../../../../../runtime/index.ts';
 import { spawnOn } from '../../../../runtime/simulated-system.ts';
 import { createSimulatedSnapshotHost } from '../../../../simulation/simulated-snapshot-store.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { testCharter } from '../../../objects/stored-values.ts';
 import { viewOf } from '../../../objects/view-of.ts';
 import { withPendingRestore } from '../../../../../actors/objects/storage/pending-restore.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const VOLUME = { id: 'v', namespace: 'shop', claim: 'data' };
 

@@ -4,14 +4,12 @@ import assert from 'node:assert/strict';
 import { startNodeTrash } from '../../../../../actors/node/storage/trash/node-trash.ts';
 import { trashSettingsRecord } from '../../../../../actors/objects/storage/trash-settings.ts';
 import { undeletedVolumeName } from '../../../../../actors/objects/storage/volume-trash.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-} from '../../../../../runtime/index.ts';
+import { createActorSystem } from '../../../../../runtime/index.ts';
 import type { Clock } from '../../../../../runtime/index.ts';
 import { createSimulatedTrash } from '../../../../simulation/simulated-trash.ts';
 import { createStoredObjects } from '../../containers/stored-objects.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const GIB = 2 ** 30;
 const HOUR_MS = 3_600_000;

@@ -5,7 +5,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { hostDrivers } from '../../../../../actors/peer/host/adapters/containers-adapters.ts';
-import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../../runtime/index.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 describe('a peer that starts again with the same driver', () => {
   let root: string;

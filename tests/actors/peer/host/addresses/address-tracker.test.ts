@@ -10,7 +10,8 @@ import {
   type AddressOptions,
 } from '../../../../../actors/peer/host/addresses/address-tracker.ts';
 import { sourceToward } from '../../../../../actors/peer/host/addresses/machine-network.ts';
-import { createRingLogger, createSystemClock } from '../../../../../runtime/index.ts';
+import { createSystemClock } from '../../../../../runtime/index.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 const NETWORK = {
   addresses: [

@@ -2,8 +2,9 @@
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { createJoinLimiter } from '../../../../../actors/peer/host/pki/join-rate-limit.ts';
-import { createSimulation, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import type { Result } from '../../../../../runtime/index.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 function member(size = 1) {
   const simulation = createSimulation(1);

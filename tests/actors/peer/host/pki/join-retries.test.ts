@@ -4,14 +4,14 @@ import { deepEqual, equal } from 'node:assert/strict';
 import { retryWhileBusy } from '../../../../../actors/peer/host/pki/join-retries.ts';
 import { refusal } from '../../../../../mesh/libp2p/token-handshake.ts';
 import {
-  createRingLogger,
   createSeededRandom,
-  createSimulation,
   failed,
   ok,
   SkeinError,
   type Result,
 } from '../../../../../runtime/index.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const FULL = failed(new SkeinError('overloaded', '16 peers are joining here'));
 const LATE = failed(refusal({ code: 'timeout', message: 'the replica did not answer' }));

@@ -10,8 +10,8 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import { openCrashRecord } from '../../../../../actors/peer/host/crash-record.ts';
 import type { HangLimits } from '../../../../../actors/peer/host/watchdog/hang-detection.ts';
-import { createSimulation } from '../../../../../runtime/index.ts';
 import { needsLinux } from '../../../../skip-because.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 const LIMITS: HangLimits = { intervalMs: 20, cpuMs: 500, cpuMsPerGib: 0, blockedSamples: 25 };
 

@@ -8,10 +8,11 @@ import {
 } from '../../../../../actors/objects/federation/mirror-cursors.ts';
 import { createCharterClient } from '../../../../../actors/zone/federation/charter/charter-client.ts';
 import { charterDuty } from '../../../../../actors/zone/federation/charter/charter-duty.ts';
-import { createSimulation, ok, type Result } from '../../../../../runtime/index.ts';
+import { ok, type Result } from '../../../../../runtime/index.ts';
 import { createTiedZones, type TiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import { createZone, type Zone } from '../../duties/zone.ts';
 import { entryOf } from './charter-clients.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 export interface ZoneInTime {
   readonly zone: Zone;

@@ -13,10 +13,11 @@ import type { Charter, SpreadNamespace } from '../../../../../actors/objects/fed
 import { storeKey } from '../../../../../actors/objects/store/object-keys.ts';
 import type { DutyDefinition } from '../../../../../actors/zone/duties/duty.ts';
 import type { ReplayWrite } from '../../../../../actors/zone/federation/mirroring/write-replay.ts';
-import { createRingLogger, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
+import { failed, ok, SkeinError } from '../../../../../runtime/index.ts';
 import { createTiedZones, type TiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import { createZone, type Zone } from '../../duties/zone.ts';
 import { spreadEvidence } from '../../../objects/federation/spread-evidence.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 const entry = { cluster: 'c', membershipKey: '', apiAuthority: '', addresses: [] };
 

@@ -11,10 +11,11 @@ import { charterKey, ownZoneKey } from '../../../../../actors/objects/federation
 import { serveSubscribers } from '../../../../../actors/zone/federation/mirroring/publisher-service.ts';
 import { mirrorZone } from '../../../../../actors/zone/federation/mirroring/subscriber.ts';
 import { openMessageStream } from '../../../../../mesh/index.ts';
-import { createRingLogger, createSystemClock, ok } from '../../../../../runtime/index.ts';
+import { createSystemClock, ok } from '../../../../../runtime/index.ts';
 import { createTiedZones } from '../../../../mesh/federation/memory-federation.ts';
 import { createMemoryStore } from '../../../objects/memory-store.ts';
 import { noLateWrites } from './federated-clusters.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
 
 const entry = { cluster: 'c', membershipKey: '', apiAuthority: '', addresses: [] };
 const charter = {

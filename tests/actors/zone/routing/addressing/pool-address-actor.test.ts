@@ -2,14 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { poolAddressActor } from '../../../../../actors/zone/routing/addressing/pool-address-actor.ts';
-import {
-  createActorSystem,
-  createRingLogger,
-  createSimulation,
-  failed,
-  ok,
-  SkeinError,
-} from '../../../../../runtime/index.ts';
+import { createActorSystem, failed, ok, SkeinError } from '../../../../../runtime/index.ts';
+import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { createSimulation } from '../../../../runtime/simulator/simulation.ts';
 
 describe('a machine that cannot take an address', () => {
   /** How often it tried until it gave up, when so many attempts succeed at first. */

@@ -1,7 +1,7 @@
 // The dispatcher of a simulation: the seed picks which waiting actor of which peer runs next.
 
-import type { Dispatcher } from './dispatcher.ts';
-import type { Random } from './random.ts';
+import type { Dispatcher } from '../../../runtime/dispatcher.ts';
+import type { Random } from '../../../runtime/random.ts';
 
 /** One message per turn, so that the seed can pick any possible order of messages between actors. */
 const messagesPerTurn = 1;

@@ -1,6 +1,6 @@
 // A running digest of a simulation's events: two runs that differ anywhere have different digests.
 
-import { mix } from './seeded-random.ts';
+import { mix } from '../../../runtime/seeded-random.ts';
 
 export interface TraceDigest {
   readonly text: (text: string) => void;

@@ -2,10 +2,10 @@
 //
 //   loop: run turns (the seed picks) -> let promises go on -> no turn waits? go to the next event
 
-import type { Timer } from './clock.ts';
-import { assert, SkeinError } from './errors.ts';
-import { nextMacrotask } from './immediate-macrotask.ts';
-import { createSeededRandom, type SeededRandom } from './seeded-random.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import { assert, SkeinError } from '../../../runtime/errors.ts';
+import { nextMacrotask } from '../../../runtime/immediate-macrotask.ts';
+import { createSeededRandom, type SeededRandom } from '../../../runtime/seeded-random.ts';
 import type { SimulatedClockOptions } from './simulated-clock.ts';
 import { createSimulatedDispatcher } from './simulated-dispatcher.ts';
 import { createEventQueue, type EventQueue } from './simulated-events.ts';

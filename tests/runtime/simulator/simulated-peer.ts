@@ -6,10 +6,10 @@
 //      |    resume     |
 //      +---------------+
 
-import type { Timer } from './clock.ts';
-import type { Dispatcher } from './dispatcher.ts';
-import { createFifo } from './fifo.ts';
-import type { SeededRandom } from './seeded-random.ts';
+import type { Timer } from '../../../runtime/clock.ts';
+import type { Dispatcher } from '../../../runtime/dispatcher.ts';
+import { createFifo } from '../../../runtime/fifo.ts';
+import type { SeededRandom } from '../../../runtime/seeded-random.ts';
 import { createSimulatedClock } from './simulated-clock.ts';
 import type { SimulatedClock, SimulatedClockOptions } from './simulated-clock.ts';
 import type { SimulatedDispatcher } from './simulated-dispatcher.ts';

@@ -1,7 +1,7 @@
 // The clock of one simulated peer: virtual time with a rate that drifts and a wall clock that jumps.
 
-import type { Clock, Timer } from './clock.ts';
-import { assert } from './errors.ts';
+import type { Clock, Timer } from '../../../runtime/clock.ts';
+import { assert } from '../../../runtime/errors.ts';
 
 /** The wall clock's time when a simulation begins: 2026-01-01T00:00:00Z. */
 const epochMs = Date.UTC(2026, 0, 1);

@@ -1,8 +1,8 @@
 // A logger that keeps the last lines in memory, for a simulation to show when a seed fails.
 
-import type { Clock } from './clock.ts';
-import { assert } from './errors.ts';
-import type { LogFields, Logger, LogLevel } from './log.ts';
+import type { Clock } from '../../../runtime/clock.ts';
+import { assert } from '../../../runtime/errors.ts';
+import type { LogFields, Logger, LogLevel } from '../../../runtime/log.ts';
 
 export interface LogLine {
   /** The wall time of the clock that was given. */
