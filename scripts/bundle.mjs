@@ -282,7 +282,6 @@ const { metafile: ofPage } = await build({
     { in: join(page, 'application', 'application.css'), out: 'application' },
   ],
   splitting: true,
-  // `skein dashboard` of release 0.2.0 passes on only file names without hyphens.
   chunkNames: 'chunk_[hash]',
   platform: 'browser',
   target: 'es2022',

@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import * as files from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 
-import { SkeinError, unreachable } from '../../runtime/index.ts';
+import { flushPath, SkeinError, unreachable } from '../../runtime/index.ts';
 import { diskFull, type Access, type Disk, type DiskFile } from './disk.ts';
 import { lockDirectory } from './node-directory-lock.ts';
 
@@ -27,7 +27,7 @@ export function nodeDisk(): Disk {
     rename: (from, to) => files.rename(from, to),
     remove: (path) => files.unlink(path),
     removeDirectory: (path) => files.rmdir(path),
-    syncDirectory,
+    syncDirectory: flushPath,
     lock: lockDirectory,
   };
 }
@@ -38,7 +38,7 @@ async function makeDirectory(path: string): Promise<void> {
   if (topmost === undefined) return;
   let made = resolve(path);
   for (;;) {
-    await syncDirectory(dirname(made));
+    await flushPath(dirname(made));
     if (made === resolve(topmost)) return;
     made = dirname(made);
   }
@@ -91,15 +91,6 @@ async function preallocate(path: string, bytes: number): Promise<void> {
   } catch (error) {
     await files.unlink(path);
     throw error;
-  } finally {
-    await handle.close();
-  }
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const handle = await files.open(path, 'r');
-  try {
-    await handle.sync();
   } finally {
     await handle.close();
   }

@@ -2,9 +2,7 @@
 // to.
 
 import { z } from 'zod';
-
-const bytes = (maxLength: number) =>
-  z.instanceof(Uint8Array).refine((value) => value.length <= maxLength, `over ${maxLength} bytes`);
+import { bytes } from './join-request.ts';
 
 export interface FederationJoinRequest {
   readonly tokenId: string;

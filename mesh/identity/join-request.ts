@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import type { JoinRequest } from './membership-authority.ts';
 
-const bytes = (maxLength: number) =>
+export const bytes = (maxLength: number) =>
   z.instanceof(Uint8Array).refine((value) => value.length <= maxLength, `over ${maxLength} bytes`);
 
 export const joinRequest = z.object({

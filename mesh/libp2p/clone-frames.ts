@@ -18,6 +18,5 @@ export const encodeCloneFrame = (frame: CloneFrame): Uint8Array =>
   Buffer.concat([Buffer.of(CONTROL_MESSAGE_V1), pack(frame)]);
 
 /** Undefined for a malformed frame, or a frame of a later version. */
-export function decodeCloneFrame(frame: Uint8Array): CloneFrame | undefined {
-  return orUndefined(() => frameContent.safeParse(unpack(frame.subarray(1))).data);
-}
+export const decodeCloneFrame = (frame: Uint8Array): CloneFrame | undefined =>
+  orUndefined(() => frameContent.safeParse(unpack(frame.subarray(1))).data);

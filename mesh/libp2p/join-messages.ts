@@ -7,12 +7,9 @@
 //     | <--- grant, or why not ---------------- |
 
 import { z } from 'zod';
-import { joinRequest } from '../identity/join-request.ts';
+import { bytes, joinRequest } from '../identity/join-request.ts';
 import { federationRequest } from '../identity/federation-request.ts';
 import { JOIN_NONCE_BYTES } from '../identity/join-transcript.ts';
-
-const bytes = (maxLength: number) =>
-  z.instanceof(Uint8Array).refine((value) => value.length <= maxLength, `over ${maxLength} bytes`);
 
 const nonce = z
   .instanceof(Uint8Array)

@@ -6,6 +6,6 @@ export interface LinkTerms {
   /** Each side's contribution to the link's keys, and its port for datagrams. */
   readonly own: DatagramOffer;
   readonly other: DatagramOffer;
-  /** Whether the other side accepts a dedicated connection for the Raft log's lane; peers of 0.1.0 do not. */
+  /** Whether the other side accepts a dedicated connection for the Raft log's lane. */
   readonly hasExpress: boolean;
 }

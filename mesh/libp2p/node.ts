@@ -107,8 +107,7 @@ export async function createMemberNode(options: NodeOptions): Promise<MemberNode
     },
     services: {
       wire: (components) => createWire(components),
-      // Gossipsub does not start without the identify service, and peers of 0.1.0 query it. Skein does not use its
-      // results.
+      // Gossipsub does not start without the identify service. Skein does not use its results.
       identify: (components) =>
         identify({ runOnConnectionOpen: false })(withGate(components, registrar)),
       pubsub: (components) =>

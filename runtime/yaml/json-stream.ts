@@ -3,9 +3,8 @@
 import { orUndefined } from '../errors.ts';
 import { endOfBrackets } from './margins.ts';
 
-function parsed(text: string): readonly unknown[] | undefined {
-  return orUndefined(() => [JSON.parse(text)]);
-}
+const parsed = (text: string): readonly unknown[] | undefined =>
+  orUndefined(() => [JSON.parse(text)]);
 
 /** Undefined if the text is not completely JSON. It may still be YAML. */
 export function readJson(text: string): readonly unknown[] | undefined {

@@ -14,9 +14,8 @@ export const isLogSearch = (route: Route): boolean =>
   route.verb === 'list';
 
 /** The route, unless it is invalid; this zone's API reports that. */
-export function validRoute({ method, path, query }: ApiRequest): Route | undefined {
-  return orUndefined(() => parseRoute(method, path, query));
-}
+export const validRoute = ({ method, path, query }: ApiRequest): Route | undefined =>
+  orUndefined(() => parseRoute(method, path, query));
 
 /** The right that a request uses. Anybody may query logs and metrics, and gets what these rights allow. */
 export function accessOf(route: Route, { method, query }: ApiRequest): Attributes {

@@ -1,5 +1,6 @@
 // Parses the Accept header: in which encoding, and whether as whole objects, a Table, or metadata only.
 
+import type { TypeMeta } from '../protobuf/frames.ts';
 import { memoized } from '../../values/bounded-cache.ts';
 import { messageOfKind, PROTOBUF_TYPE } from '../protobuf/messages.ts';
 import { notAcceptable } from '../status.ts';
@@ -70,24 +71,18 @@ export const isKnown = ({ mediaType }: MediaRange): boolean => ENCODINGS[mediaTy
 /** Whether the media type includes JSON. */
 export const acceptsJson = ({ mediaType }: MediaRange): boolean => ENCODINGS[mediaType] === 'json';
 
-/** The type of a response's object, which determines the available encodings. */
-interface Answered {
-  readonly apiVersion: string;
-  readonly kind: string;
-}
-
-const hasMessage = ({ apiVersion, kind }: Answered): boolean =>
+const hasMessage = ({ apiVersion, kind }: TypeMeta): boolean =>
   messageOfKind(apiVersion, kind) !== undefined;
 
 /** The encoding that the media type requests; undefined if this response is not available in that encoding. */
-function encodingIn({ mediaType }: MediaRange, answered: Answered): Encoding | undefined {
+function encodingIn({ mediaType }: MediaRange, answered: TypeMeta): Encoding | undefined {
   const encoding = ENCODINGS[mediaType];
   return encoding === 'protobuf' && !hasMessage(answered) ? undefined : encoding;
 }
 
 const META = 'meta.k8s.io/v1';
-const TABLE: Answered = { apiVersion: META, kind: 'Table' };
-const METADATA: Answered = { apiVersion: META, kind: 'PartialObjectMetadata' };
+const TABLE: TypeMeta = { apiVersion: META, kind: 'Table' };
+const METADATA: TypeMeta = { apiVersion: META, kind: 'PartialObjectMetadata' };
 
 const isMetaV1 = ({ parameters: { g, v = '' } }: MediaRange): boolean =>
   g === 'meta.k8s.io' && ['v1', 'v1beta1'].includes(v);
@@ -99,7 +94,7 @@ function shapeIn(range: MediaRange): Shape | undefined {
   return range.as === METADATA.kind ? 'partial-metadata' : undefined;
 }
 
-const refused = (answered: Answered, isWatch = false): Error =>
+const refused = (answered: TypeMeta, isWatch = false): Error =>
   notAcceptable(
     [
       CONTENT_TYPES.json,
@@ -118,7 +113,7 @@ export interface Form {
  * The first accepted form that is available for this kind. Throws 406 if none is. Protobuf is available for the
  * metadata of custom kinds, but not for their objects, nor for tables. A watch cannot be YAML.
  */
-export function formOf(header: string | undefined, object: Answered, isWatch = false): Form {
+export function formOf(header: string | undefined, object: TypeMeta, isWatch = false): Form {
   for (const range of parseAccept(header)) {
     const shape = shapeIn(range);
     if (shape === undefined) continue;
@@ -131,7 +126,7 @@ export function formOf(header: string | undefined, object: Answered, isWatch = f
 }
 
 /** The client's preferred encoding for this response; undefined if the client accepts no available encoding. */
-export function encodingOf(header: string | undefined, answered: Answered): Encoding | undefined {
+export function encodingOf(header: string | undefined, answered: TypeMeta): Encoding | undefined {
   const kind = singular(answered.kind);
   const asked = answered.apiVersion === META ? kind : '';
   for (const range of parseAccept(header)) {
@@ -142,6 +137,6 @@ export function encodingOf(header: string | undefined, answered: Answered): Enco
 }
 
 /** Throws 406 unless the client accepts this response. For responses that have neither a Table nor a metadata form. */
-export function requireAccepted(header: string | undefined, answered: Answered): void {
+export function requireAccepted(header: string | undefined, answered: TypeMeta): void {
   if (encodingOf(header, answered) === undefined) throw refused(answered);
 }

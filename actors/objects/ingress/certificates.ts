@@ -14,9 +14,8 @@ const known = new WeakMap<object, Read>();
  * The chain and key of a Secret of type `kubernetes.io/tls`, or the reason why it is invalid. Each Secret is parsed
  * once.
  */
-export function pemOf(secret: Readonly<Pick<Secret, 'data'>>): Read {
-  return known.getOrInsertComputed(secret, () => read(secret));
-}
+export const pemOf = (secret: Readonly<Pick<Secret, 'data'>>): Read =>
+  known.getOrInsertComputed(secret, () => read(secret));
 
 function read({ data = {} }: Readonly<Pick<Secret, 'data'>>): Read {
   const [chain, key] = ['tls.crt', 'tls.key'].map((name) =>

@@ -54,9 +54,8 @@ export const volumeReplicasKey = (volume: string): string => `${VOLUME_REPLICAS_
 export const encodeVolumeReplicas = (replicas: VolumeReplicas): string =>
   JSON.stringify(schema.parse(replicas));
 
-export function decodeVolumeReplicas(value: string): VolumeReplicas | undefined {
-  return orUndefined(() => schema.safeParse(JSON.parse(value)).data);
-}
+export const decodeVolumeReplicas = (value: string): VolumeReplicas | undefined =>
+  orUndefined(() => schema.safeParse(JSON.parse(value)).data);
 
 export function readVolumeReplicas(
   records: Pick<StoreView, 'get'>,

@@ -28,9 +28,8 @@ export function dashboardUrl(view: Pick<StoreView, 'get'>, api: string): string 
 /** Why a browser will not trust the dashboard's certificate. */
 export type CertificateWarning = 'ClusterAuthority' | 'NoCertificate' | 'SelfSigned';
 
-function certificateIn(base64: string): X509Certificate | undefined {
-  return orUndefined(() => new X509Certificate(Buffer.from(base64, 'base64')));
-}
+const certificateIn = (base64: string): X509Certificate | undefined =>
+  orUndefined(() => new X509Certificate(Buffer.from(base64, 'base64')));
 
 /** Undefined if the published name has a valid certificate of some CA. Only the browser knows which CAs it trusts. */
 export function certificateWarning(

@@ -41,7 +41,7 @@ export type UserRole = z.infer<typeof heldRole>;
 
 export const userSchema = z.object({
   ...heldRole.shape,
-  /** Roles in further namespaces. Every login has the first role, which is all that a zone of release 0.3.0 mirrors. */
+  /** Roles in further namespaces. Every login has the first role. */
   addedRoles: z.array(heldRole).readonly().optional(),
   /** Whether the role also holds in other zones, as far as they trust the administrators of this one. */
   isFederated: z.boolean(),

@@ -93,9 +93,8 @@ const loginSpec = z.strictObject({
   dryRun: z.boolean().optional(),
 });
 
-function certificateHash(pem: string): string | undefined {
-  return orUndefined(() => describeCertificate(new X509Certificate(pem)).hash);
-}
+const certificateHash = (pem: string): string | undefined =>
+  orUndefined(() => describeCertificate(new X509Certificate(pem)).hash);
 
 async function signIn(ports: UserDependencies, request: ExtraRequest): Reply {
   const spec = parseSpec(loginSpec, request);

@@ -5,7 +5,7 @@
 //   deleted: kept while a pod uses it
 
 import type { StoreView } from '../../../consensus/index.ts';
-import { NO_PLAN, type Moment, type Note, type Plan } from '../duties/controller.ts';
+import { NO_PLAN, type Moment, type Plan } from '../duties/controller.ts';
 import {
   finalizersOf,
   isEnding,
@@ -35,7 +35,7 @@ import { isPodLive } from '../../kinds/pod/pod-status.ts';
 import { REPLICATED_PROVISIONER } from '../../objects/storage/replicated-volumes.ts';
 import { primaryZoneOf, zoneRefusal } from '../../objects/federation/claim-zones.ts';
 import { releaseStandby } from './standby-release.ts';
-import { expansion } from './expansion.ts';
+import { claimNote, expansion } from './expansion.ts';
 import { geoRefusal, isDroppedStandby } from '../../objects/storage/geo-volumes.ts';
 import {
   diskBytes,
@@ -144,7 +144,7 @@ function keepBound(view: ObjectView, records: StoreView, claim: Claim, moment: M
   const message = 'Bound claim has lost its PersistentVolume. Data on the volume is lost!';
   return {
     ...update({ ...claim, status: { ...claim.status, phase: 'Lost' } }),
-    notes: [note(claim, 'Warning', 'ClaimLost', message)],
+    notes: [claimNote(claim, 'Warning', 'ClaimLost', message)],
   };
 }
 
@@ -279,12 +279,7 @@ const update = (object: Claim): Plan => ({
   writes: [{ type: 'update', kind: 'PersistentVolumeClaim', object }],
 });
 
-const note = (about: Claim, type: Note['type'], reason: string, message: string): Note => ({
-  kind: 'PersistentVolumeClaim',
-  about,
-  type,
-  reason,
-  message,
+const say = (...args: Parameters<typeof claimNote>): Plan => ({
+  writes: [],
+  notes: [claimNote(...args)],
 });
-
-const say = (...args: Parameters<typeof note>): Plan => ({ writes: [], notes: [note(...args)] });

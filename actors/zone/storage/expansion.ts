@@ -31,7 +31,7 @@ export function expansion(
   if (moreBytes <= 0 || isLeftToResizer(view, claim, volume)) return NO_PLAN;
   const refusal = whyNot(view, claim, volume);
   if (refusal !== undefined) {
-    return { writes: [], notes: [note(claim, 'Warning', 'VolumeResizeFailed', refusal)] };
+    return { writes: [], notes: [claimNote(claim, 'Warning', 'VolumeResizeFailed', refusal)] };
   }
   const capacity = { ...volume.spec?.capacity, storage };
   return {
@@ -47,7 +47,7 @@ export function expansion(
         object: { ...claim, status: { ...claim.status, capacity } },
       },
     ],
-    notes: [note(claim, 'Normal', 'VolumeResizeSuccessful', `Resized volume to ${storage}`)],
+    notes: [claimNote(claim, 'Normal', 'VolumeResizeSuccessful', `Resized volume to ${storage}`)],
   };
 }
 
@@ -77,7 +77,12 @@ function whyNot(view: ObjectView, claim: Claim, volume: StorageVolume): string |
     : `node ${name} does not have enough free storage for the larger volume`;
 }
 
-const note = (about: Claim, type: Note['type'], reason: string, message: string): Note => ({
+export const claimNote = (
+  about: Claim,
+  type: Note['type'],
+  reason: string,
+  message: string,
+): Note => ({
   kind: 'PersistentVolumeClaim',
   about,
   type,

@@ -2,6 +2,7 @@
 //
 //   lock --> pull and build --> translate with the images --> deployment.ts
 
+import { storeNameKey } from './name-key.ts';
 import { confirmRemoval } from './checks.ts';
 import { carryOut, showPlan, type PlanRequest, ensureNamespace } from './deployment.ts';
 import { architecturesOf, builtServices } from './images.ts';
@@ -161,6 +162,7 @@ export async function deployProject(
   // The lock covers the upload, because the end of another deployment unloads the images that nothing uses yet.
   return withProjectLock(unlocked, terminal, async ({ objects, origin, setOrigin }) => {
     objects.prefetch();
+    await storeNameKey({ objects, terminal });
     const [translate, architectures] = await Promise.all([
       clusterTranslator({ objects, terminal }, project, recreatedBy(options)),
       architecturesOf(objects, draft.zones.length > 0),

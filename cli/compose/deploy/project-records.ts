@@ -4,11 +4,11 @@ import type { KubeObject } from '../translate/context.ts';
 import { objectName, RECORD_LABEL, selectorOf } from '../translate/names.ts';
 import type { ProjectObjects } from './project-objects.ts';
 
-type RecordType = 'images' | 'version' | 'inputs' | 'registry-login';
+type RecordType = 'images' | 'version' | 'inputs' | 'name-key' | 'registry-login';
 
 /** Users who may only view a namespace can read its ConfigMaps. */
 const kindOf = (type: string | undefined): string =>
-  type === 'inputs' || type === 'registry-login' ? 'Secret' : 'ConfigMap';
+  type === 'images' || type === 'version' ? 'ConfigMap' : 'Secret';
 
 const encodingOf = (kind: string): BufferEncoding => (kind === 'Secret' ? 'base64' : 'utf8');
 

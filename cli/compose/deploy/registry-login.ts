@@ -21,9 +21,8 @@ const configSchema = z.object({
 type DockerConfig = z.infer<typeof configSchema>;
 const helperReply = z.object({ Username: z.string(), Secret: z.string() });
 
-function parseJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
-  return orUndefined(() => schema.parse(JSON.parse(text)));
-}
+const parseJson = <T>(schema: z.ZodType<T>, text: string): T | undefined =>
+  orUndefined(() => schema.parse(JSON.parse(text)));
 
 function configsOf({ environment }: Terminal): readonly DockerConfig[] {
   const { HOME, USERPROFILE, DOCKER_CONFIG, REGISTRY_AUTH_FILE, XDG_RUNTIME_DIR } = environment;

@@ -1,6 +1,7 @@
 // Gives `compose run` what its service lacks, as before the first deployment: an image, volumes and dependencies.
 // It changes nothing that is deployed.
 
+import { storeNameKey } from './name-key.ts';
 import { refused } from '../../shell/failure.ts';
 import { withDeadline } from '../../client/waiting.ts';
 import type { ComposeProject } from '../project.ts';
@@ -171,6 +172,7 @@ export async function prepareRun(
     const context = { objects, terminal };
     const { recorded, deployed } = await read();
     const { dependencies, lacksImage } = gapsOf(needs, recorded, deployed, namespace);
+    await storeNameKey(context);
     const translate = await clusterTranslator(context, project);
     await withResolution(
       context,

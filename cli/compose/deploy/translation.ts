@@ -1,5 +1,6 @@
 // Translates a Compose project with this machine's files, and reports the mistakes in it.
 
+import { readNameKey } from './name-key.ts';
 import { readLocalContent } from './local-files.ts';
 import type { Translate } from './project-images.ts';
 import type { ComposeProject } from '../project.ts';
@@ -17,7 +18,7 @@ export const translatorFor =
   (
     namespace: string,
     deployed: readonly KubeObject[] = [],
-    more: Pick<TranslationInput, 'recorded' | 'recreated' | 'podRanges'> = {},
+    more: Pick<TranslationInput, 'recorded' | 'recreated' | 'podRanges' | 'nameKey'> = {},
   ): Translate =>
   ({ project, images }) =>
     translateProject({ ...more, project, images, deployed, namespace, readPath: readLocalContent });
@@ -28,9 +29,10 @@ export async function clusterTranslator(
   { model }: ComposeProject,
   recreated?: readonly string[],
 ): Promise<Translate> {
-  const [deployed, recorded, network] = await Promise.all([
+  const [deployed, recorded, nameKey, network] = await Promise.all([
     objects.owned(),
     readRecordedServices(objects),
+    readNameKey({ objects, terminal }),
     isIsolated(model) ? unlessUnavailable(objects.api.networks.get(ZONE_SETTINGS)) : undefined,
   ]);
   // The role `edit` may not read the ranges.
@@ -39,7 +41,7 @@ export async function clusterTranslator(
     terminal.err(
       "Warning: x-skein.isolate keeps other projects out, but lets this one connect to them: you may not read the cluster's address ranges. One deployment by an administrator corrects that.\n",
     );
-  return translatorFor(objects.namespace, deployed, { recorded, recreated, podRanges });
+  return translatorFor(objects.namespace, deployed, { recorded, recreated, podRanges, nameKey });
 }
 
 /** Prints the warnings, and throws if a key cannot be honoured. */

@@ -42,6 +42,7 @@ async function removeProject(
   await removeRecords(objects, [
     'version',
     'inputs',
+    'name-key',
     'registry-login',
     ...(keepsImages ? [] : (['images'] as const)),
   ]);

@@ -6,9 +6,10 @@ import type {
   ResourceRequirements,
   SecurityContext,
 } from 'kubernetes-types/core/v1.d.ts';
+import { uploadName } from './deployed.ts';
 import type { ComposeHook, KeyPath } from '../project.ts';
 import type { KubeObject, ServiceContext } from './context.ts';
-import { compact, hashOf, metadataOf } from './names.ts';
+import { compact, metadataOf } from './names.ts';
 import { declaredPorts } from './ports.ts';
 import { accountKey, numericId, type AccountFile } from './service-image.ts';
 import { gpuLimits } from './gpus.ts';
@@ -140,7 +141,7 @@ function environmentOf(context: ServiceContext): Pick<Container, 'env' | 'envFro
     .map(([name, value]) => ({ name, value: literal(value) }));
   const stored = variables.filter(isKey).toSorted(([a], [b]) => (a < b ? -1 : 1));
   if (stored.length === 0) return { env, objects: [] };
-  const name = `${context.name}-env-${hashOf(stored)}`;
+  const name = uploadName(context, { kind: 'Secret', purpose: 'env', content: stored });
   const secret = {
     apiVersion: 'v1',
     kind: 'Secret',

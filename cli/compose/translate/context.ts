@@ -60,6 +60,8 @@ export interface TranslationInput {
   readonly recorded?: readonly RecordedService[];
   /** The keys of the services that are translated again, and restart, even if their input is unchanged. */
   readonly recreated?: readonly string[] | undefined;
+  /** Keys the hashes in the names of Secrets. A translation without a cluster has none. */
+  readonly nameKey?: string;
   /** The cluster's ranges of pod addresses, if they are known. */
   readonly podRanges?: readonly string[] | undefined;
 }

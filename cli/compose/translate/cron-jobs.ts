@@ -1,6 +1,7 @@
 // Translates the triggers of a Compose job into CronJobs, one for each schedule.
 
 import type { PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
+import { orUndefined } from '../../../runtime/index.ts';
 import { parseCronSchedule } from '../../../actors/index.ts';
 import type { ComposeSchedule } from '../project.ts';
 import type { KubeObject, ServiceContext } from './context.ts';
@@ -13,13 +14,8 @@ const MANUAL: ComposeSchedule = { cron: '@yearly' };
 /** A run that cannot start within this time counts as missed. */
 const MISSED_SECONDS = 30;
 
-function isTimeZone(timeZone: string): boolean {
-  try {
-    return new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone !== '';
-  } catch {
-    return false;
-  }
-}
+const isTimeZone = (timeZone: string): boolean =>
+  orUndefined(() => new Intl.DateTimeFormat('en', { timeZone })) !== undefined;
 
 function reportSchedules({ service, project, warn, error }: ServiceContext): void {
   const { schedule = [] } = service.triggers!;

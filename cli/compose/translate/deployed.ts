@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Container, Volume } from 'kubernetes-types/core/v1.d.ts';
 import type { KubeObject, RecordedService, ServiceContext } from './context.ts';
 import { containerPath } from './extension.ts';
-import { SERVICE_LABEL } from './names.ts';
+import { hashOf, SERVICE_LABEL } from './names.ts';
 import { revisionOf, templateOf } from './pod-template.ts';
 
 export const deployedWorkloads = ({ deployed = [], name }: ServiceContext): readonly KubeObject[] =>
@@ -29,6 +29,22 @@ export function runningRecords(context: ServiceContext): readonly RecordedServic
 /** Whether the workload refers to this upload or claim. Their names end in hashes, so they occur nowhere by chance. */
 export const refersTo = (workload: KubeObject, { metadata }: KubeObject): boolean =>
   JSON.stringify(templateOf(workload)).includes(JSON.stringify(metadata.name));
+
+/**
+ * The name of an upload, which changes with its content. That of a Secret must not give the content away, so its hash is
+ * keyed. A name without a key stays while it is in use, because a new one would restart the service.
+ */
+export function uploadName(
+  { name, nameKey, deployed = [] }: ServiceContext,
+  { kind, purpose, content }: { kind: string; purpose: string; content: unknown },
+): string {
+  const unkeyed = `${name}-${purpose}-${hashOf(content)}`;
+  if (kind !== 'Secret' || nameKey === undefined) return unkeyed;
+  const isInUse = deployed.some(
+    (one) => one.kind !== kind && JSON.stringify(one).includes(unkeyed),
+  );
+  return isInUse ? unkeyed : `${name}-${purpose}-${hashOf([nameKey, content])}`;
+}
 
 /** Whether the deployed service has the image, the command and the environment of this container. */
 export function runsSameProgram(context: ServiceContext, wanted: Container): boolean {

@@ -1,6 +1,7 @@
 // Translates the HTTP routes of a Compose service into Ingresses, with the Secrets and ConfigMaps that these name.
 
 import type { HTTPIngressPath, Ingress, IngressBackend } from 'kubernetes-types/networking/v1.d.ts';
+import { uploadName } from './deployed.ts';
 import type { KubeObject, ServiceContext } from './context.ts';
 import { compact, hashOf, metadataOf, objectName } from './names.ts';
 import { declaredPorts, MAIN_PORT } from './ports.ts';
@@ -67,7 +68,7 @@ function uploadsOf(
   const named = (kind: string, purpose: string, content: object): KubeObject => ({
     apiVersion: 'v1',
     kind,
-    metadata: metadataOf(context, `${context.name}-${purpose}-${hashOf(content)}`),
+    metadata: metadataOf(context, uploadName(context, { kind, purpose, content })),
     ...content,
   });
   const data = Object.fromEntries(

@@ -4,11 +4,12 @@
 
 import { isUtf8 } from 'node:buffer';
 import { basename, posix } from 'node:path';
+import { uploadName } from './deployed.ts';
 import type { ComposeFile, ComposeFileMount, KeyPath } from '../project.ts';
 import type { LocalContent, LocalFile, Mounted, ServiceContext } from './context.ts';
 import { UPLOAD_LIMIT } from './context.ts';
 import { shownPath } from './local-paths.ts';
-import { compact, existingName, hashOf, metadataOf, objectName } from './names.ts';
+import { compact, existingName, metadataOf, objectName } from './names.ts';
 
 type Kind = 'ConfigMap' | 'Secret';
 
@@ -52,7 +53,8 @@ function upload(
       entries.filter(({ field }) => field === wanted).map(({ key, value }) => [key, value]),
     );
   const content = compact({ data: valuesOf('data'), binaryData: valuesOf('binaryData') });
-  const name = `${context.name}-${kind === 'Secret' ? 'secret' : 'files'}-${hashOf(content)}`;
+  const purpose = kind === 'Secret' ? 'secret' : 'files';
+  const name = uploadName(context, { kind, purpose, content });
   const items = entries.map(({ key, path, mode: own }) => ({
     key,
     path: posix.join(folder, path),

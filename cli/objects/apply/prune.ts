@@ -1,5 +1,6 @@
 // Deletes objects that were applied earlier but are missing in the manifests now, as `kubectl apply --prune` does.
 
+import type { DeleteTarget } from '../deletion.ts';
 import type { Client } from '../../client/client.ts';
 import { refused } from '../../shell/failure.ts';
 import { type Resource, type Resources } from '../../client/resources.ts';
@@ -40,12 +41,6 @@ export function prunedKinds(allowed: readonly string[], resources: Resources): r
   });
 }
 
-export interface Pruned {
-  readonly resource: Resource;
-  readonly namespace: string;
-  readonly name: string;
-}
-
 /**
  * The objects to prune: they were applied earlier, match the labels, and are in a namespace of the manifests, but in no
  * manifest.
@@ -55,12 +50,12 @@ export async function objectsToPrune(
   kinds: readonly Resource[],
   placed: readonly Placed[],
   labelSelector: string | undefined,
-): Promise<readonly Pruned[]> {
-  const keyOf = ({ resource, namespace, name }: Pruned): string =>
+): Promise<readonly DeleteTarget[]> {
+  const keyOf = ({ resource, namespace, name }: DeleteTarget): string =>
     [resource.group, resource.plural, namespace, name].join('/');
   const retained = new Set(placed.map((one) => keyOf({ ...one, name: one.manifest.name })));
   const touched = [...new Set(placed.map(({ namespace }) => namespace))].filter(Boolean);
-  const found: Pruned[] = [];
+  const found: DeleteTarget[] = [];
   for (const resource of kinds) {
     for (const namespace of resource.namespaced ? touched : ['']) {
       const objects = collectionOf(client, resource, namespace);

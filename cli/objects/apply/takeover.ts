@@ -75,9 +75,7 @@ const union = (one: Json, other: Json): Json => {
   return all;
 };
 
-function lastApplied(text: string | undefined): unknown {
-  return parseJson(text ?? '');
-}
+const lastApplied = (text: string | undefined): unknown => parseJson(text ?? '');
 
 /** The new field managers. Undefined if there is nothing to take over. */
 export function takenOver({ kind, metadata }: Owned): readonly Entry[] | undefined {

@@ -1,6 +1,7 @@
 // A Compose service is unchanged while the hash of its input is, whatever another release has made of that input.
 
 import assert from 'node:assert/strict';
+import { manifestsOf } from '../../../cli/compose/translate/translate.ts';
 import type { Stored } from '../../../actors/kinds/kinds.ts';
 import type { ObjectWrite } from '../../../actors/objects/objects.ts';
 import { createObjects } from '../../../actors/objects/store/object-store.ts';
@@ -8,8 +9,9 @@ import type {
   AppService,
   KubeObject,
   LocalContent,
+  TranslationInput,
 } from '../../../cli/compose/translate/context.ts';
-import { REVISION_LABEL } from '../../../cli/compose/translate/names.ts';
+import { hashOf, REVISION_LABEL } from '../../../cli/compose/translate/names.ts';
 import { revisionOf, templateOf } from '../../../cli/compose/translate/pod-template.ts';
 import { digestOf } from '../../../cli/compose/translate/service-input.ts';
 import { useComposeProject } from './compose-project.ts';
@@ -115,6 +117,40 @@ describe("the hash of a Compose service's input", () => {
   };
   for (const [name, variant] of Object.entries(trifles))
     it(`does not change with ${name}`, () => assert.equal(appOf(variant).input, appOf().input));
+});
+
+describe("the names of a service's Secrets", () => {
+  const project = (password: string): string =>
+    JSON.stringify({
+      services: {
+        web: {
+          image: 'web',
+          environment: { PASSWORD: password },
+          secrets: ['key'],
+          'x-skein': { host: 'shop.test', port: 80, password: `admin:${password}` },
+        },
+      },
+      secrets: { key: { file: './key' } },
+    });
+  const objectsOf = (
+    password: string,
+    more: Partial<TranslationInput> = {},
+  ): readonly KubeObject[] =>
+    manifestsOf(translate(project(password), { key: file('key', password) }, more));
+  const namesOf = (objects: readonly KubeObject[]): ReadonlySet<string> =>
+    new Set(objects.filter(({ kind }) => kind === 'Secret').map(({ metadata }) => metadata.name));
+
+  it("depend on the project's key", () => {
+    const guessed = namesOf(objectsOf('weak'));
+    assert.equal(guessed.size, 3);
+    assert.ok(guessed.isDisjointFrom(namesOf(objectsOf('weak', { nameKey: 'key' }))));
+  });
+
+  it('stay as 0.5.0 left them, until their content changes', () => {
+    const upgraded = { nameKey: 'key', deployed: objectsOf('weak') };
+    assert.deepEqual(objectsOf('weak', upgraded), upgraded.deployed);
+    assert.ok(namesOf(objectsOf('other')).isDisjointFrom(namesOf(objectsOf('other', upgraded))));
+  });
 });
 
 describe('a deployed Compose service', () => {
@@ -249,6 +285,21 @@ describe('a deployed Compose service', () => {
     );
     await compose('down');
     assert.equal(inputs(), undefined);
+  });
+
+  const environmentName = (): string =>
+    database().spec!.template.spec!.containers[0]!.envFrom![0]!.secretRef!.name!;
+  const GUESSED_NAME = `db-env-${hashOf([['PASSWORD', 'weak']])}`;
+
+  it('has a Secret whose name confirms no guess of a password', async () => {
+    await compose('up');
+    const first = environmentName();
+    assert.notEqual(first, GUESSED_NAME);
+    await forgetInputs();
+    await compose('up');
+    assert.equal(environmentName(), first);
+    await compose('down');
+    assert.deepEqual(view().list('Secret', 'shop'), []);
   });
 
   it('has the steps of the plan in its result, and those of services in its history', async () => {

@@ -101,7 +101,7 @@ describe('a Compose project', () => {
     define({ web: { image }, db: { image: 'db:1' } });
     assert.match((await attempt('up')).err, /--with-registry-auth/);
     assert.equal((await attempt('up', { isInteractive: true, input: 'no\n' })).code, 1);
-    assert.deepEqual(view().list('Secret'), []);
+    assert.equal(view().get('Secret', 'shop', 'compose-shop-registry-login'), undefined);
     await compose('up', { isInteractive: true, input: 'yes\n' });
     const secret = view().get('Secret', 'shop', 'compose-shop-registry-login');
     assert.deepEqual(

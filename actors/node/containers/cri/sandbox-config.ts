@@ -95,6 +95,5 @@ export const groupsPolicy = ({ security }: PodConfig): SupplementalGroupsPolicy 
   security?.hasOnlyNamedGroups === true ? 'Strict' : 'Merge';
 
 /** Undefined for a sandbox that this program did not create, or whose annotation was damaged. */
-export function podConfigOf(annotations: Readonly<Record<string, string>>): PodConfig | undefined {
-  return orUndefined(() => JSON.parse(annotations[CONFIG_ANNOTATION] ?? '') as PodConfig);
-}
+export const podConfigOf = (annotations: Readonly<Record<string, string>>): PodConfig | undefined =>
+  orUndefined(() => JSON.parse(annotations[CONFIG_ANNOTATION] ?? '') as PodConfig);

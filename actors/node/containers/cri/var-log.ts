@@ -47,9 +47,7 @@ export interface PodLogDirectories {
 }
 
 /** Undefined if the path is missing or not a link. */
-function targetOf(path: string): string | undefined {
-  return orUndefined(() => readlinkSync(path));
-}
+const targetOf = (path: string): string | undefined => orUndefined(() => readlinkSync(path));
 
 function entriesOf(directory: string): readonly string[] {
   try {

@@ -49,9 +49,7 @@ export function readRecord(path: string): unknown {
 }
 
 /** Like `readRecord`, but a damaged file counts as missing. */
-export function readRecordIfWhole(path: string): unknown {
-  return orUndefined(() => readRecord(path));
-}
+export const readRecordIfWhole = (path: string): unknown => orUndefined(() => readRecord(path));
 
 function writeTemporary(path: string, value: unknown): string {
   const temporary = `${path}.${process.pid}.tmp`;

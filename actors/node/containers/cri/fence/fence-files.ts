@@ -91,9 +91,8 @@ export const writeFired = (directory: string, uid: string, atMs: number): void =
   write(join(directory, `${uid}${ENDING.fired}`), atMs);
 
 /** This file only explains why a pod ended, so a damaged one is treated as missing. */
-export function readFired(directory: string, uid: string): number | undefined {
-  return orUndefined(() => read(join(directory, `${uid}${ENDING.fired}`)) as number | undefined);
-}
+export const readFired = (directory: string, uid: string): number | undefined =>
+  orUndefined(() => read(join(directory, `${uid}${ENDING.fired}`)) as number | undefined);
 
 export const forgetFired = (directory: string, uid: string): void =>
   rmSync(join(directory, `${uid}${ENDING.fired}`), { force: true });

@@ -1,6 +1,7 @@
 // All metrics that a peer produces itself, presented as if the well-known exporters ran here, so that their dashboards
 // work.
 
+import type { OwnExport } from '../../collector.ts';
 import type {
   ContainerUsage,
   PodNetworkUsage,
@@ -9,7 +10,7 @@ import { createPace, type Clock } from '../../../../../runtime/index.ts';
 import type { MachineState } from '../../../../objects/containers/machine-state.ts';
 import { uidOfNamespace } from '../../../../objects/namespace-uid.ts';
 import type { ObjectView } from '../../../../objects/objects.ts';
-import { labelsOf, NAMESPACE_UID, type Labels } from '../../../../promql/labels.ts';
+import { labelsOf, NAMESPACE_UID } from '../../../../promql/labels.ts';
 import { printMetrics, type MetricFamily, type Sample } from '../peer/metric-family.ts';
 import type { UsageSample } from '../usage-report.ts';
 import { containerSeries, podNetworkSeries } from './container-series.ts';
@@ -41,12 +42,6 @@ export interface OwnExportsDependencies {
   /** Receives each usage sample, so that it need not be measured twice. */
   readonly reportUsage: (sample: UsageSample) => void;
   readonly clock: Clock;
-}
-
-interface OwnExport {
-  readonly key: string;
-  readonly labels: Labels;
-  readonly text: string;
 }
 
 export const withClaimedSizes = (
