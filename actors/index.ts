@@ -133,7 +133,13 @@ export {
   COMPOSE_REVISION_LABEL,
   writtenVolumes,
 } from './kinds/pod/compose-pod.ts';
-export { isKnownDatabase, startsDatabase } from './kinds/pod/known-databases.ts';
+export type { ServedResource } from './api/discovery/catalog.ts';
+export { isPodTerminal } from './kinds/pod/pod-status.ts';
+export {
+  isKnownDatabase,
+  runsDatabaseServer,
+  startsDatabase,
+} from './kinds/pod/known-databases.ts';
 export { canonicalJson } from './kinds/values/canonical-json.ts';
 export { isLoneWriter, WRITERS } from './kinds/apps/lone-writer.ts';
 export { parsePasswords, PASSWORD_RULE } from './objects/ingress/nginx/passwords.ts';

@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { rootCertificates } from 'node:tls';
+import { orUndefined } from './errors.ts';
 
 /** Where Debian, Red Hat, SUSE, and Alpine and macOS keep their bundle. */
 const BUNDLES = [
@@ -15,18 +16,10 @@ const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g
 
 let cached = { version: '', pem: '' };
 
-function orElse<T>(read: () => T, fallback: T): T {
-  try {
-    return read();
-  } catch {
-    return fallback;
-  }
-}
-
-const changedMs = (path: string): number => orElse(() => statSync(path).ctimeMs, 0);
+const changedMs = (path: string): number => orUndefined(() => statSync(path).ctimeMs) ?? 0;
 
 const certificatesIn = (path: string): readonly string[] =>
-  orElse(() => readFileSync(path, 'latin1'), '').match(CERTIFICATE) ?? [];
+  orUndefined(() => readFileSync(path, 'latin1'))?.match(CERTIFICATE) ?? [];
 
 /**
  * The system's bundle or SSL_CERT_FILE, with SSL_CERT_DIR and NODE_EXTRA_CA_CERTS, as PEM. A machine without a trust
@@ -41,7 +34,7 @@ export function systemAuthorities(): string {
     .join();
   if (version !== cached.version) {
     const files = directories.flatMap((path) =>
-      orElse(() => readdirSync(path), []).map((name) => join(path, name)),
+      (orUndefined(() => readdirSync(path)) ?? []).map((name) => join(path, name)),
     );
     const own = [bundle, ...files].flatMap(certificatesIn);
     const all = [...(own.length > 0 ? own : rootCertificates), ...certificatesIn(extra)];

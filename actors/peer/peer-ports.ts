@@ -1,6 +1,5 @@
 // The ports of one peer to the outside world: real adapters in production, simulated ones in tests.
 
-import type { MachineLoad } from '../node/containers/node-status/node-capacity.ts';
 import type { AddressSource } from '../objects/routing/own-addresses.ts';
 import type { Duplex } from 'node:stream';
 import type { Disk, Store, ZoneMemory } from '../../consensus/index.ts';
@@ -49,6 +48,7 @@ import type { NameServerHost } from '../node/global-dns/name-server.ts';
 import type { HttpProxy } from '../node/ingress/http-proxy.ts';
 import type { OpenServiceRange } from '../node/routing/service-range.ts';
 import type { ImagePorts } from '../node/images/open-images.ts';
+import type { Load } from '../node/metrics/telemetry/load-actor.ts';
 import type { ExpositionOptions } from '../node/metrics/telemetry/peer/exposition.ts';
 import type { OwnExportsDependencies } from '../node/metrics/telemetry/exporters/own-exports.ts';
 import type { ReadMachineState } from '../objects/containers/machine-state.ts';
@@ -136,7 +136,7 @@ export interface MachinePorts {
   readonly isShuttingDown?: () => Promise<boolean>;
   /** Absent in most simulations. */
   readonly maintenance?: MachineMaintenance;
-  readonly measureLoad: () => MachineLoad;
+  readonly measureLoad: () => Load;
   readonly measureProcess: ExpositionOptions['measureProcess'];
   readonly createReader: (driver: ContainerDriver) => ReadMachineState;
   /** Limits the memory of all pods together; absent where pods have no cgroup. */

@@ -1,20 +1,10 @@
 // Finds a kind that the cluster serves by any of its names: po, pod, pods, Pod, deployments.apps.
 
-import { closestTo } from '../../actors/index.ts';
+import { closestTo, type ServedResource } from '../../actors/index.ts';
 import type { Client } from './client.ts';
 import { CommandFailure, refused, wrongUsage } from '../shell/failure.ts';
 
-export interface Resource {
-  readonly group: string;
-  readonly version: string;
-  readonly plural: string;
-  readonly singular: string;
-  readonly kind: string;
-  readonly shortNames: readonly string[];
-  readonly categories: readonly string[];
-  readonly namespaced: boolean;
-  readonly verbs: readonly string[];
-}
+export type Resource = Omit<ServedResource, 'subresources' | 'storageVersionHash'>;
 
 export interface Resources {
   readonly all: readonly Resource[];

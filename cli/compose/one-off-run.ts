@@ -1,6 +1,7 @@
 // Runs a command once, in a new pod with a Compose service's image, variables, secrets and volumes.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { isPodTerminal, runsDatabaseServer } from '../../actors/index.ts';
 import { waitFor, withDeadline } from '../client/waiting.ts';
 import { podFailure } from './deploy/progress.ts';
 import { recordedImages } from './deploy/project-images.ts';
@@ -11,9 +12,9 @@ import { visible } from '../output/table.ts';
 import { refused } from '../shell/failure.ts';
 import { attachPod } from '../client/streams/attachment.ts';
 import { runPodCommand } from '../client/streams/pod-command.ts';
-import { podsOf, podState } from './service-pods.ts';
-import type { AppService } from './translate/context.ts';
-import type { ProjectContext } from './deploy/project-objects.ts';
+import { oneOffPodsOf, podsOf } from './service-pods.ts';
+import type { AppService, KubeObject } from './translate/context.ts';
+import type { ProjectContext, ProjectObjects } from './deploy/project-objects.ts';
 import type { Session } from '../client/session.ts';
 import { clusterTranslator } from './deploy/translation.ts';
 import { randomHex } from '../../runtime/index.ts';
@@ -43,17 +44,25 @@ async function runnableService(context: ProjectContext, run: OneOffRun): Promise
         `${key} needs the volume ${claim}, which namespace ${objects.namespace} does not have.`,
       );
   }
-  const writes = service.claims.some(({ isReadOnly, isAnonymous }) => !isReadOnly && !isAnonymous);
-  const isOwnCommand = run.command.length === 0 && run.entrypoint === undefined;
-  if (
-    writes &&
-    isOwnCommand &&
-    (await podsOf(objects, key)).some((pod) => podState(pod).startsWith('running'))
-  )
-    throw refused(
-      `${key} is running, and a second one would write to the same volume. Give a command, or stop ${key} first.`,
-    );
   return service;
+}
+
+const runsServer = (pod: Pod | KubeObject): boolean =>
+  (pod as Pod).spec!.containers.some(runsDatabaseServer);
+
+/** Throws if the pod would run the service's own program beside another one, on the same volume. */
+async function refuseSecondWriter(
+  objects: ProjectObjects,
+  { key, claims }: AppService,
+  isServer: boolean,
+): Promise<void> {
+  if (!isServer || claims.every(({ isReadOnly, isAnonymous }) => isReadOnly || isAnonymous)) return;
+  const oneOffs = await oneOffPodsOf(objects, key);
+  const servers = [...(await podsOf(objects, key)), ...oneOffs.filter(runsServer)];
+  if (servers.some((pod) => !isPodTerminal(pod)))
+    throw refused(
+      `${key} is running, and a second one would write to the same volume. Give a command that starts no server, or stop ${key} first.`,
+    );
 }
 
 /** Throws if the container cannot start. */
@@ -83,10 +92,6 @@ export async function runOneOff(
   const { stdin, tty, folders } = run;
   await prepareRun({ objects, terminal }, run);
   const service = await runnableService({ objects, terminal }, run);
-  // A service of an inactive profile has none of these yet. Existing ones are left to the next deployment.
-  for (const object of service.prerequisites.filter(({ kind }) => kind !== 'Service'))
-    if ((await objects.get(object.kind, object.metadata.name)) === undefined)
-      await objects.apply(object);
   const name = run.name ?? `${service.name}-run-${randomHex(objects.client.random, 3)}`;
   if (run.name !== undefined && (await objects.get('Pod', name)) !== undefined)
     throw refused(`The pod ${name} exists. Choose another --name, or delete it.`);
@@ -95,6 +100,12 @@ export async function runOneOff(
     name,
     scratchPaths: folders.map(({ target }) => target),
   });
+  const isOwnCommand = run.command.length === 0 && run.entrypoint === undefined;
+  await refuseSecondWriter(objects, service, isOwnCommand || runsServer(pod));
+  // A service of an inactive profile has none of these yet. Existing ones are left to the next deployment.
+  for (const object of service.prerequisites.filter(({ kind }) => kind !== 'Service'))
+    if ((await objects.get(object.kind, object.metadata.name)) === undefined)
+      await objects.apply(object);
   if (run.isDetached) {
     await create(pod);
     await awaitStart({ objects, terminal }, name);

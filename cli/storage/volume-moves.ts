@@ -105,7 +105,7 @@ export async function followMove(
     progress,
   }).catch((error: unknown) => {
     terminal.err(
-      `The move goes on. Repeat this command to follow it, or run: skein volumes move ${name} -n ${namespace} --cancel\n`,
+      `The move goes on. To cancel it, run: skein volumes move ${name} -n ${namespace} --cancel\n`,
     );
     throw error;
   });

@@ -262,7 +262,10 @@ export async function spreadNamespace(
   const lateRefusals = isLeaving ? '' : await findRefusals(api, namespace, others);
   if (lateRefusals !== '')
     throw refused(`The Placement of ${namespace} was changed, but ${lateRefusals}`);
-  if (options.adopts === true && placement.status?.conditions?.some(isConflict) === true)
+  const conflict = placement.status?.conditions?.find(isConflict);
+  if (conflict !== undefined && options.adopts !== true)
+    throw refused(`The Placement of ${namespace} was changed, but ${conflict.message}.`);
+  if (conflict !== undefined)
     throw refused(
       `The Placement of ${namespace} was changed, but a zone still has its own objects after ${AGREEMENT_TIMEOUT_MS / 1_000} s. It replaces them once it reaches the home zone. Check \`skein zones\`, and repeat this command.`,
     );

@@ -6,7 +6,7 @@ import { becomeFollower, resetRole, ticksSinceQuorum } from './roles.ts';
 import { currentElectionTicks, type RaftCore } from './core.ts';
 import { proposeAutoLeave } from './membership.ts';
 import type { Message } from './messages.ts';
-import { createProgress, snapshotDelivered, snapshotFailed, becomeProbe } from './progress.ts';
+import { createProgress, snapshotDelivered, snapshotFailed } from './progress.ts';
 import { bytesOf, lastIndex } from './raft-log.ts';
 import { startPatientRound, stepReadRequest } from './read-index.ts';
 import {
@@ -77,12 +77,6 @@ export function stepLeader(core: RaftCore, message: Extract<Message, { type: ToL
   if (message.type === 'append-accepted') stepAccepted(core, message, progress);
   else if (message.type === 'append-rejected') stepRejected(core, message, progress);
   else stepHeartbeatReply(core, message, progress);
-}
-
-/** Messages to `id` seem to get lost, so the leader stops pipelining entries to it. */
-export function reportUnreachable(core: RaftCore, id: ReplicaId): void {
-  const progress = core.progress.get(id);
-  if (progress?.state === 'replicate' && id !== core.config.id) becomeProbe(progress);
 }
 
 /** Records how the transfer of the snapshot to `id` ended. */

@@ -41,7 +41,7 @@ import type { RaftConfig } from './config.ts';
 import type { RaftCore } from './core.ts';
 import { campaign, suspectLeader, tickElection } from './election.ts';
 import { createCore, type InitialState } from './initial-state.ts';
-import { reportSnapshot, reportUnreachable, tickIdleLeader, tickLeader } from './leader.ts';
+import { reportSnapshot, tickIdleLeader, tickLeader } from './leader.ts';
 import { applyConfChange, proposeConfChange, type ConfProposalOutcome } from './membership.ts';
 import { checkMessage, type Append, type Message } from './messages.ts';
 import { applied, hasReady, persisted, takeReady } from './outgoing.ts';
@@ -93,8 +93,6 @@ export interface Raft {
    * sent a message. Call this on each tick while the suspicion lasts.
    */
   readonly suspectLeader: () => void;
-  /** Messages to `id` seem to get lost. */
-  readonly reportUnreachable: (id: ReplicaId) => void;
   /** Whether the snapshot offered to `id` was delivered. */
   readonly reportSnapshot: (id: ReplicaId, isDelivered: boolean) => void;
   /** Whether `ready` may return any work. False positives are possible. */
@@ -155,7 +153,6 @@ export function createRaft(
     setReluctant: (isReluctant) => void (core.isReluctant = isReluctant),
     setTimeoutFactor: (factor) => void (core.timeoutFactor = factor),
     suspectLeader: () => suspectLeader(core),
-    reportUnreachable: (id) => reportUnreachable(core, id),
     reportSnapshot: (id, isDelivered) => reportSnapshot(core, id, isDelivered),
     hasReady: () => hasReady(core),
     ready: () => takeReady(core),

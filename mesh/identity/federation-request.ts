@@ -2,7 +2,9 @@
 // to.
 
 import { z } from 'zod';
-import { bytes } from './join-request.ts';
+
+const bytes = (maxLength: number) =>
+  z.instanceof(Uint8Array).refine((value) => value.length <= maxLength, `over ${maxLength} bytes`);
 
 export interface FederationJoinRequest {
   readonly tokenId: string;

@@ -73,8 +73,7 @@ export function createDissemination(): Dissemination {
         if (!areVoices(rumor.update, update)) drop(rumor);
       }
       const rumor = { update, bytes: sizeOfClaim(update), told: 0 };
-      const rumors = bySubject.get(update.peer) ?? new Map<PeerId | undefined, Piece>();
-      bySubject.set(update.peer, rumors.set(update.by, rumor));
+      bySubject.getOrInsertComputed(update.peer, () => new Map()).set(update.by, rumor);
       file(rumor);
     },
     take: (clusterSize, budget) => {
@@ -85,8 +84,7 @@ export function createDissemination(): Dissemination {
         rumor.told += 1;
         if (rumor.told >= repeats) continue;
         const { peer, by } = rumor.update;
-        const rumors = bySubject.get(peer) ?? new Map<PeerId | undefined, Piece>();
-        bySubject.set(peer, rumors.set(by, rumor));
+        bySubject.getOrInsertComputed(peer, () => new Map()).set(by, rumor);
         file(rumor);
       }
       return chosen.map(({ update }) => update);

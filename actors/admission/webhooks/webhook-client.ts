@@ -1,5 +1,6 @@
 // The webhook client: reaches webhooks in the cluster by Service over the mesh, and others by URL.
 
+import type { WebhookRequest } from '../../objects/conversion/conversion.ts';
 import { failed, SkeinError, type Result } from '../../../runtime/index.ts';
 import type { WebhookClientConfig } from '../../kinds/admissionregistration/admission-kinds.ts';
 import {
@@ -15,14 +16,6 @@ const RESPONSE_LIMIT_BYTES = 3 * 1024 * 1024;
 const CALLS_LIMIT = 64;
 /** The maximum number of queued calls for one webhook. */
 const WAITING_LIMIT = 1_024;
-
-export interface WebhookRequest {
-  /** The webhook's id. Each webhook has its own queue, so that calls do not wait for another webhook. */
-  readonly id: string;
-  readonly client: WebhookClientConfig;
-  readonly body: string;
-  readonly timeoutMs: number;
-}
 
 /** Errors: unavailable, timeout, too-large, overloaded. */
 export type CallWebhook = (request: WebhookRequest) => Promise<Result<ServiceResponse>>;

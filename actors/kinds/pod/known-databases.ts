@@ -24,14 +24,18 @@ export const startsDatabase = (words: readonly string[]): boolean =>
 const imageNameOf = (image: string): string =>
   image.split('@')[0]!.split('/').at(-1)!.split(':')[0]!;
 
-/** A database's image with another command, such as `pg_dump` in a loop, is no database. */
-export function isKnownDatabase(container: Readonly<Container>): boolean {
-  const { image = '', command = [], args = [], volumeMounts = [] } = container;
+const writesDataPath = ({ volumeMounts = [] }: Readonly<Container>): boolean =>
+  volumeMounts.some(({ mountPath, readOnly }) => !readOnly && DATA_PATH.test(mountPath));
+
+/** A database's image with another command, such as `psql`, runs no server. */
+export function runsDatabaseServer(container: Readonly<Container>): boolean {
+  const { image = '', command = [], args = [] } = container;
   const words = [...command, ...args];
   if (startsDatabase(words)) return true;
-  if (volumeMounts.some(({ mountPath, readOnly }) => !readOnly && DATA_PATH.test(mountPath)))
-    return true;
   // The entrypoints of these images pass a command that begins with a flag to their own program.
   const runsOwnProgram = words.length === 0 || words[0]!.startsWith('-');
-  return runsOwnProgram && IMAGES.has(imageNameOf(image));
+  return runsOwnProgram && (IMAGES.has(imageNameOf(image)) || writesDataPath(container));
 }
+
+export const isKnownDatabase = (container: Readonly<Container>): boolean =>
+  runsDatabaseServer(container) || writesDataPath(container);

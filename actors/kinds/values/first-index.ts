@@ -8,12 +8,11 @@ const indexes = new WeakMap<readonly unknown[], ReadonlyMap<unknown, number>>();
 /** The index of the first occurrence of `item`, or -1. The list must not change after the first call. */
 export function firstIndex<T>(list: readonly T[], item: T): number {
   if (list.length <= SHORT_LIST) return list.indexOf(item);
-  let index = indexes.get(list);
-  if (index === undefined) {
+  const index = indexes.getOrInsertComputed(list, () => {
     const made = new Map<unknown, number>();
     for (let i = list.length - 1; i >= 0; i--) made.set(list[i], i);
-    indexes.set(list, (index = made));
-  }
+    return made;
+  });
   return index.get(item) ?? -1;
 }
 

@@ -183,11 +183,7 @@ function readSysctl(name: string): number | undefined {
 }
 
 const list = (path: string): readonly string[] => {
-  try {
-    return readdirSync(path);
-  } catch {
-    return [];
-  }
+  return orUndefined(() => readdirSync(path)) ?? [];
 };
 
 /** Whether the module is loaded, built in, or available to load. */

@@ -18,7 +18,8 @@ const REQUEST_LENGTH_LIMIT = 1024 * 1024;
 /** The size of the converted objects that are cached, in characters of JSON. */
 const CONVERTED_LENGTH_LIMIT = 16 * 1024 * 1024;
 
-export interface ConverterRequest {
+export interface WebhookRequest {
+  /** The webhook's id. Each webhook has its own queue, so that calls do not wait for another webhook. */
   readonly id: string;
   readonly client: WebhookClientConfig;
   readonly body: string;
@@ -26,7 +27,7 @@ export interface ConverterRequest {
 }
 
 export type CallConverter = (
-  request: ConverterRequest,
+  request: WebhookRequest,
 ) => Promise<Result<{ readonly status: number; readonly body: Buffer }>>;
 
 /** Returns the objects in the version of `kind`, in the same order. Errors: unavailable, with the reason. */

@@ -47,9 +47,8 @@ export function challengeResponses(
       view.get('Secret', namespace, CHALLENGES_SECRET) === undefined
     )
       continue;
-    const all = hostsByNamespace.get(namespace) ?? new Set<string>();
+    const all = hostsByNamespace.getOrInsertComputed(namespace, () => new Set<string>());
     for (const host of hosts) if (host !== '' && !host.includes('*')) all.add(host);
-    hostsByNamespace.set(namespace, all);
   }
   const ofNamespaces = [...hostsByNamespace].flatMap(([namespace, hosts]) =>
     responsesIn(view, namespace)

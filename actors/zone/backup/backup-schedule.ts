@@ -20,6 +20,7 @@ export const reportKey = `${PREFIX}report`;
 
 const LEAST_SECONDS = 300;
 const MOST_SECONDS = 31 * 86_400;
+const EVERY_LIMITS = 'the time between backups must be from 5 minutes to 31 days';
 const RETENTION_LIMIT = 500;
 /** The longest pause of pods, and that with `freeze`, unless the schedule has another. */
 export const PAUSE_SECONDS = 5;
@@ -31,7 +32,7 @@ export const backupSchedule = z.object({
   to: z
     .string()
     .regex(/^(\/|s3:\/\/[a-z0-9][a-z0-9.-]+(\/|$))/, 'must be /DIRECTORY or s3://BUCKET'),
-  everySeconds: z.number().int().min(LEAST_SECONDS).max(MOST_SECONDS),
+  everySeconds: z.number().int().min(LEAST_SECONDS, EVERY_LIMITS).max(MOST_SECONDS, EVERY_LIMITS),
   /** Seconds after midnight, UTC. */
   atSeconds: z.number().int().min(0).max(86_399),
   /** How many backups are retained. */

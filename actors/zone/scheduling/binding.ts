@@ -157,12 +157,8 @@ export function bindings(
 }
 
 function placedByNode(decisions: readonly Decision[]): ReadonlyMap<string, readonly Placed[]> {
-  const byNode = new Map<string, Placed[]>();
-  for (const decision of decisions) {
-    if (decision.type !== 'placed') continue;
-    byNode.getOrInsert(decision.node, []).push(decision);
-  }
-  return byNode;
+  const placed = decisions.filter((decision) => decision.type === 'placed');
+  return Map.groupBy(placed, ({ node }) => node);
 }
 
 /**

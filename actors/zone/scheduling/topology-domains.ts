@@ -72,9 +72,8 @@ function rankDomains(
     if (points === undefined) continue;
     const name =
       rules === undefined ? traits.domain : `${rules.domainOf(nodeState)} ${traits.domain}`;
-    const entries = byDomain.get(name) ?? [];
+    const entries = byDomain.getOrInsert(name, []);
     entries.push({ nodeState, points, version: nodeState.version });
-    byDomain.set(name, entries);
     // A node that would rather not have the pod does not count, so that it is used only if few others can be.
     if (!traits.taints.some(({ effect }) => effect === 'PreferNoSchedule')) wanted -= 1;
   }

@@ -1,6 +1,6 @@
 // An API server whose webhooks are functions, and shorthands for configuring webhooks and policies.
 
-import type { WebhookRequest } from '../../../actors/admission/webhooks/webhook-client.ts';
+import type { WebhookRequest } from '../../../actors/objects/conversion/conversion.ts';
 import type { JsonObject } from '../../../actors/api/request/json-object.ts';
 import { failed, ok, SkeinError } from '../../../runtime/index.ts';
 import { createFixture, type Fixture, type FixtureOptions } from '../api/api-fixture.ts';

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:https';
 import { connect, type AddressInfo } from 'node:net';
+import type { WebhookRequest } from '../../../actors/objects/conversion/conversion.ts';
 import { createWebhookClient } from '../../../actors/admission/webhooks/webhook-client.ts';
-import type { WebhookRequest } from '../../../actors/admission/webhooks/webhook-client.ts';
 import { createUrlClient } from '../../../actors/admission/webhooks/url-client.ts';
 import type {
   CertificateValidity,

@@ -12,7 +12,7 @@ import { createMemoryStore } from '../objects/memory-store.ts';
 type StateCopy = (state: readonly KeyValue[]) => PartialReplicaSource;
 
 function createStateCopy(): StateCopy {
-  const store = createMemoryStore();
+  const store = createMemoryStore({ isBlank: true });
   const { view } = createObjects(store);
   let last = new Map<string, string>();
   return (state) => {

@@ -47,7 +47,7 @@ function keyOf(
 }
 
 export function createSlicedZone(node = NODE): SlicedZone {
-  const store = createMemoryStore();
+  const store = createMemoryStore({ isBlank: true });
   const { view } = createObjects(store);
   let keysRead = 0;
   const get: MemoryStore['view']['get'] = (key) => (keysRead++, store.view.get(key));

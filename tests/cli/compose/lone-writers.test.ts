@@ -2,6 +2,10 @@
 
 import assert from 'node:assert/strict';
 import type { Deployment } from 'kubernetes-types/apps/v1.d.ts';
+import { ONE_OFF } from '../../../cli/compose/translate/one-off.ts';
+import { selectorOf } from '../../../cli/compose/translate/names.ts';
+import { ENDLESS } from './compose-api.ts';
+import { useComposeProject } from './compose-project.ts';
 import { isLoneWriter, WRITERS } from '../../../actors/kinds/apps/lone-writer.ts';
 import type { Stored } from '../../../actors/kinds/kinds.ts';
 import { isKnownDatabase } from '../../../actors/kinds/pod/known-databases.ts';
@@ -149,5 +153,39 @@ describe('a well-known database', () => {
     assert.deepEqual(remedies('postgres'), [
       ['shared-database', 'skein scale deployment/app --replicas 1 -n shop'],
     ]);
+  });
+});
+
+describe('`compose run` of a database', () => {
+  const { api, define, compose, attempt } = useComposeProject();
+
+  async function deployWithPod(labels: object, args: readonly string[]): Promise<void> {
+    define({ db: { image: 'db:1', volumes: ['data:/var/lib/postgresql/data'] } });
+    await compose('up');
+    const metadata = {
+      name: 'first',
+      namespace: 'shop',
+      labels: { ...selectorOf('shop', 'db'), ...labels },
+      annotations: { [ENDLESS]: 'true' },
+    };
+    const object = {
+      metadata,
+      spec: { containers: [{ name: 'db', image: 'db:1', args: [...args] }] },
+    };
+    assert.ok(
+      (await createObjects(api().store).write([{ type: 'create', kind: 'Pod', object }])).ok,
+    );
+  }
+
+  it('starts no second server, whatever command names it', async () => {
+    await deployWithPod({}, []);
+    for (const words of ['db', 'db postgres', 'db -c fsync=off', '--entrypoint postgres db'])
+      assert.match((await attempt(`run -d ${words}`)).err, /write to the same volume/, words);
+    await compose('run -d db psql');
+  });
+
+  it('starts none beside the server of another `run`', async () => {
+    await deployWithPod({ [ONE_OFF]: 'true' }, ['postgres']);
+    assert.match((await attempt('run -d db postgres')).err, /write to the same volume/);
   });
 });

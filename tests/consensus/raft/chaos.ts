@@ -148,10 +148,7 @@ function makeTrouble(chaos: Chaos, replica: Replica): void {
   else if (dice < 0.75) changeConf(chaos);
   else if (dice < 0.85) transfer(chaos);
   else if (dice < 0.9) turn(cluster, replica, (raft) => raft.campaign());
-  else if (dice < 0.95) {
-    const other = pick(random, [...cluster.replicas.keys()])!;
-    turn(cluster, replica, (raft) => raft.reportUnreachable(other));
-  } else compact(cluster, replica, random.integer(6));
+  else compact(cluster, replica, random.integer(6));
 }
 
 /** Deposes a leader, or lets another replica challenge it. Entries that it had not replicated may come back later. */

@@ -1,10 +1,10 @@
 // One measurement of a node and its containers, joined with their pods, from which the kubelet's pages are printed. Pure.
 
-import type { ContainerUsage } from '../../containers/driver/container-driver.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { MachineState } from '../../../objects/containers/machine-state.ts';
+import type { MeasuredContainer } from '../telemetry/exporters/container-series.ts';
 
-export interface StartedContainer extends ContainerUsage {
+export interface StartedContainer extends MeasuredContainer {
   /** Milliseconds since the Unix epoch. */
   readonly startedAtMs: number;
 }

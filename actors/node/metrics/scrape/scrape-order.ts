@@ -22,9 +22,13 @@ export function* scrapeOrder(targets: readonly ScrapeTarget[]): Generator<NextSc
   const queues = new Map<string, Queue>();
   for (const target of targets.toReversed()) {
     const namespace = labelValue(target.labels, 'namespace');
-    const queue = queues.get(namespace) ?? { namespace, waiting: [], running: 0, usedMs: 0 };
+    const queue = queues.getOrInsertComputed(namespace, () => ({
+      namespace,
+      waiting: [],
+      running: 0,
+      usedMs: 0,
+    }));
     queue.waiting.push(target);
-    queues.set(namespace, queue);
   }
   while (queues.size > 0) {
     const queue = [...queues.values()].reduce((a, b) =>

@@ -1,6 +1,5 @@
 // Publishes this machine's load to the mesh: rounded, seldom, and only when it changed, so that an idle cluster is quiet.
 
-import type { MachineLoad } from '../../containers/node-status/node-capacity.ts';
 import type { Mesh } from '../../../../mesh/index.ts';
 import type { Actor } from '../../../../runtime/index.ts';
 import { publishIntervalMs } from './publish-interval.ts';
@@ -8,6 +7,12 @@ import { publishIntervalMs } from './publish-interval.ts';
 const MEASURE_INTERVAL_MS = 5_000;
 /** The load is rounded to this step, and published again only when it changed by more than one step. */
 const step = 0.05;
+
+export interface Load {
+  /** The used part of the capacity, from 0 to 1. */
+  readonly cpu: number;
+  readonly memory: number;
+}
 
 /** The sum of what the pods on this node have requested. */
 interface Held {
@@ -17,14 +22,14 @@ interface Held {
 }
 
 export interface LoadOptions {
-  readonly measure: () => MachineLoad;
+  readonly measure: () => Load;
   /** Undefined when no pods run here. */
   readonly allocated: () => Held | undefined;
   readonly mesh: Pick<Mesh, 'setFacts' | 'members'>;
 }
 
 interface PublishedLoad {
-  readonly load: MachineLoad;
+  readonly load: Load;
   readonly held: Held | undefined;
   readonly atMs: number;
 }
@@ -37,7 +42,7 @@ interface LoadState extends LoadOptions {
 const rounded = (fraction: number): number =>
   Math.round(Math.round(fraction / step) * step * 100) / 100;
 
-const hasMoved = (published: MachineLoad, now: MachineLoad): boolean =>
+const hasMoved = (published: Load, now: Load): boolean =>
   Math.abs(published.cpu - now.cpu) > step || Math.abs(published.memory - now.memory) > step;
 
 const isSameHeld = (one: Held | undefined, other: Held | undefined): boolean =>

@@ -92,9 +92,8 @@ function groupsOf(
       );
       if (policies.length === 0) continue;
       const key = [direction, ...policies.map(({ policy }) => policy.name)].join('\n');
-      const group = groups.get(key) ?? { direction, policies, uids: [] };
+      const group = groups.getOrInsertComputed(key, () => ({ direction, policies, uids: [] }));
       group.uids.push(uid);
-      groups.set(key, group);
     }
   }
   return [...groups.values()];

@@ -7,6 +7,7 @@
 //             a claim whose data is in the backup waits for it
 
 import type { PersistentVolume, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
+import { OLD_VOLUME_OF } from '../../../objects/storage/volume-moves.ts';
 import { prefixEnd } from '../../../../consensus/index.ts';
 import type { KeyValue, Operation, StoreView } from '../../../../consensus/index.ts';
 import type { KindName, KubernetesObject } from '../../../kinds/kinds.ts';
@@ -67,11 +68,12 @@ export function* removeStaleState(
   for (const { key } of lost) yield [{ type: 'delete', key }];
   for (const kv of objectsOf(view, 'PersistentVolumeClaim')) {
     const claim = parseStored(kv) as PersistentVolumeClaim;
-    if (names.has(claim.spec?.volumeName ?? '')) {
-      const { namespace = '', name = '' } = claim.metadata ?? {};
-      const marked = hasData(namespace, name) ? withPendingRestore(claim) : claim;
-      yield [put('PersistentVolumeClaim', kv, unbound(marked))];
-    }
+    if (!names.has(claim.spec?.volumeName ?? '')) continue;
+    const { namespace = '', name = '', annotations = {} } = claim.metadata ?? {};
+    if (hasData(namespace, name))
+      yield [put('PersistentVolumeClaim', kv, unbound(withPendingRestore(claim)))];
+    else if (OLD_VOLUME_OF in annotations) yield [{ type: 'delete', key: kv.key }];
+    else yield [put('PersistentVolumeClaim', kv, unbound(claim))];
   }
 }
 

@@ -1,5 +1,6 @@
 // Symptoms of scheduled pods that cannot start: images, missing configuration, commands, volumes and sandboxes.
 
+import { PENDING_RESTORE } from '../../../objects/storage/pending-restore.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { parseTimestamp } from '../../../kinds/meta/meta.ts';
 import type { Remedy, Subject } from '../../../objects/health/finding.ts';
@@ -227,7 +228,9 @@ export function setupProblem(
   const hasMovedOn = events.some(({ reason }) => reason === 'Pulling' || reason === 'Pulled');
   if (at < 0 || hasMovedOn) return undefined;
   const { reason, message = '' } = events[at]!;
-  const missing = missingObjectRemedy(pod, message);
+  const missing = message.includes(PENDING_RESTORE)
+    ? runRemedy('Fill its volumes from the backup', '', 'restore', 'BACKUP', '--volumes')
+    : missingObjectRemedy(pod, message);
   const tiny = pod.spec?.containers
     ?.map((spec) => tinyLimitCause({ owner, spec, isInit: false }))
     .find(Boolean);

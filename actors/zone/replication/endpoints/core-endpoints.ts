@@ -39,9 +39,8 @@ export function endpointsOf(slices: readonly Stored<'EndpointSlice'>[]): Content
   const groups = new Map<string, { ports: readonly EndpointPort[]; endpoints: Endpoint[] }>();
   for (const { ports = [], endpoints } of slices) {
     const key = canonicalJson(ports);
-    const group = groups.get(key) ?? { ports, endpoints: [] };
+    const group = groups.getOrInsertComputed(key, () => ({ ports, endpoints: [] }));
     group.endpoints.push(...endpoints);
-    groups.set(key, group);
   }
   let slotsLeft = ADDRESS_LIMIT;
   let isTruncated = false;

@@ -2,6 +2,7 @@
 
 import type { ReplicaSet } from 'kubernetes-types/apps/v1.d.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
+import { runsDatabaseServer } from '../../../kinds/pod/known-databases.ts';
 import { isLoneWriter, loneWriterText } from '../../../kinds/apps/lone-writer.ts';
 import { isNodeReady } from '../../../kinds/core/node-status.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
@@ -24,7 +25,8 @@ const NO_LIMIT: PodLimit = { allowance: Infinity, awaitsOthers: false, refusal: 
 
 /** A pod that was given up with its node counts only if it is a single writer, whose deletion waits for the fence. */
 function mayWrite(view: ObjectView, pod: Pod): boolean {
-  if (isPodTerminal(pod) || pod.metadata?.labels?.[COMPOSE_REVISION_LABEL] === undefined)
+  const isOneOff = pod.metadata?.labels?.[COMPOSE_REVISION_LABEL] === undefined;
+  if (isPodTerminal(pod) || (isOneOff && !pod.spec!.containers.some(runsDatabaseServer)))
     return false;
   if (isPodActive(pod) || isSingleWriter(pod)) return true;
   return isNodeReady(view.get('Node', '', pod.spec?.nodeName ?? '') ?? {});

@@ -139,7 +139,10 @@ describe('replication/replica-set', () => {
     };
 
     /** The number of live pods after a set with three replicas was stored beside these pods, without validation. */
-    async function livePodsWith(pods: readonly Pod[]): Promise<number> {
+    async function livePodsWith(
+      pods: readonly Pod[],
+      podLabels: Record<string, string> = labels,
+    ): Promise<number> {
       const set = testSet(3);
       set.spec!.template = {
         metadata: { labels },
@@ -153,7 +156,7 @@ describe('replication/replica-set', () => {
       const objects = createObjects(createMemoryStore());
       await objects.write([{ type: 'create', kind: 'ReplicaSet', object: set }]);
       for (const pod of pods) {
-        const object = { ...pod, metadata: { ...pod.metadata, labels } };
+        const object = { ...pod, metadata: { ...pod.metadata, labels: podLabels } };
         await objects.write([{ type: 'create', kind: 'Pod', object }]);
       }
       await converge(objects);
@@ -169,6 +172,17 @@ describe('replication/replica-set', () => {
       const other = testPod('other');
       other.metadata!.ownerReferences = [{ ...OWNER, name: 'old', uid: 'set-0' }];
       assert.equal(await livePodsWith([other]), 1);
+    });
+
+    it('waits for a pod of `compose run` only if that runs the server', async () => {
+      const { 'skein.dev/compose-revision': _, ...oneOffLabels } = labels;
+      const beside = (command: string): Promise<number> => {
+        const pod = testPod('once');
+        pod.metadata!.ownerReferences = [{ ...OWNER, name: 'none', uid: 'none' }];
+        pod.spec!.containers = [{ name: 'db', image: 'postgres', args: [command] }];
+        return livePodsWith([pod], oneOffLabels);
+      };
+      assert.deepEqual([await beside('postgres'), await beside('psql')], [1, 2]);
     });
 
     it('stops none that run already', async () => {

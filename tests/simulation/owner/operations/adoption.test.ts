@@ -28,7 +28,7 @@ describe('adopting the objects of another zone', () => {
       for (const zone of ZONES) await skein('deploy', { zone });
       const before = await boundVolumes();
       await skein('annotate namespace shop skein.dev/share-with=aws', { zone: 'office' });
-      assert.match(await skein('spread shop'), /office has its own .*--adopt/);
+      assert.match(await skeinFails('spread shop'), /office has its own .*--adopt/);
 
       machines.cutPower(member('office-p01'));
       assert.match(await skeinFails('spread shop --adopt'), /still has its own objects/);

@@ -1,17 +1,28 @@
 // Container resource usage, under cAdvisor's metric names. Pure.
 
-import type {
-  ContainerUsage,
-  PodNetworkUsage,
-} from '../../../containers/driver/container-driver.ts';
 import type { Stored } from '../../../../kinds/kinds.ts';
 import type { Labels, MetricFamily, Sample } from '../peer/metric-family.ts';
 import type { LimitCounters } from '../../../../objects/containers/limit-counters.ts';
 
-export type MeasuredContainer = ContainerUsage & Partial<LimitCounters>;
+/** What a driver measures of a running container. */
+export interface MeasuredContainer extends Partial<LimitCounters> {
+  readonly podUid: string;
+  readonly name: string;
+  readonly cpuMs: number;
+  readonly memoryBytes: number;
+  readonly diskBytes?: number;
+  readonly pids?: number;
+}
+
+/** What a driver measures of a pod's network interface. */
+export interface MeasuredPodNetwork {
+  readonly podUid: string;
+  readonly receivedBytes: number;
+  readonly transmittedBytes: number;
+}
 
 export function podNetworkSeries(
-  measured: readonly PodNetworkUsage[],
+  measured: readonly MeasuredPodNetwork[],
   pods: readonly Stored<'Pod'>[],
 ): readonly MetricFamily[] {
   const byUid = new Map(pods.map(({ metadata }) => [metadata.uid, metadata]));

@@ -2,10 +2,6 @@
 // work.
 
 import type { OwnExport } from '../../collector.ts';
-import type {
-  ContainerUsage,
-  PodNetworkUsage,
-} from '../../../containers/driver/container-driver.ts';
 import { createPace, type Clock } from '../../../../../runtime/index.ts';
 import type { MachineState } from '../../../../objects/containers/machine-state.ts';
 import { uidOfNamespace } from '../../../../objects/namespace-uid.ts';
@@ -14,6 +10,7 @@ import { labelsOf, NAMESPACE_UID } from '../../../../promql/labels.ts';
 import { printMetrics, type MetricFamily, type Sample } from '../peer/metric-family.ts';
 import type { UsageSample } from '../usage-report.ts';
 import { containerSeries, podNetworkSeries } from './container-series.ts';
+import type { MeasuredContainer, MeasuredPodNetwork } from './container-series.ts';
 import { quantityUnits } from '../../../../values/quantity.ts';
 import type { UsedClaim } from './machine-text.ts';
 import { nodeSeries } from './node-series.ts';
@@ -25,9 +22,9 @@ export interface OwnExportsDependencies {
   readonly node: string;
   readonly view: Pick<ObjectView, 'get' | 'parsed' | 'podsOnNode' | 'texts'>;
   readonly readMachine: () => Promise<MachineState>;
-  readonly readContainers: () => Promise<readonly ContainerUsage[]>;
+  readonly readContainers: () => Promise<readonly MeasuredContainer[]>;
   readonly readContainerLimits?: (() => Promise<readonly LimitUsage[]>) | undefined;
-  readonly readPodNetworks?: (() => Promise<readonly PodNetworkUsage[]>) | undefined;
+  readonly readPodNetworks?: (() => Promise<readonly MeasuredPodNetwork[]>) | undefined;
   /** The request metrics of this machine's ingress proxy. */
   readonly measureIngress?: (() => Promise<readonly MetricFamily[]>) | undefined;
   readonly measureMachine: () => Promise<readonly MetricFamily[]>;

@@ -34,12 +34,10 @@ export function createRequestMeter(): RequestMeter {
   return {
     record: ({ code, seconds, verb, group, resource, subresource }) => {
       const key = `${verb} ${group}/${resource}/${subresource}`;
-      let row = rows.get(key);
-      if (row === undefined) {
+      const row = rows.getOrInsertComputed(key, () => {
         const labels = { verb, group, resource, subresource };
-        row = { labels, durations: createHistogram(DURATION_BOUNDS), byCode: new Map() };
-        rows.set(key, row);
-      }
+        return { labels, durations: createHistogram(DURATION_BOUNDS), byCode: new Map() };
+      });
       row.durations.observe(seconds);
       row.byCode.set(code, (row.byCode.get(code) ?? 0) + 1);
     },

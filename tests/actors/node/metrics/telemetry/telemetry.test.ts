@@ -1,10 +1,9 @@
 // What a peer publishes about itself, and when it publishes nothing.
 
 import { deepEqual, equal, ok } from 'node:assert/strict';
-import type { MachineLoad } from '../../../../../actors/node/containers/node-status/node-capacity.ts';
 import { endpointHealthActor } from '../../../../../actors/node/metrics/telemetry/endpoint-health-actor.ts';
 import type { EndpointHealthMessage } from '../../../../../actors/node/metrics/telemetry/endpoint-health-actor.ts';
-import { loadActor } from '../../../../../actors/node/metrics/telemetry/load-actor.ts';
+import { loadActor, type Load } from '../../../../../actors/node/metrics/telemetry/load-actor.ts';
 import { nodeFactsActor } from '../../../../../actors/node/metrics/telemetry/node-facts-actor.ts';
 import { createMemoryStore, type MemoryStore } from '../../../objects/memory-store.ts';
 import { nodeFacts } from '../../../../../actors/node/metrics/telemetry/node-facts.ts';
@@ -73,7 +72,7 @@ describe('load', () => {
 
   const telling = (size: number) => {
     const { system, told, mesh, pass } = world();
-    const now: { load: MachineLoad; pods: number } = { load: { cpu: 0.5, memory: 0.5 }, pods: 0 };
+    const now: { load: Load; pods: number } = { load: { cpu: 0.5, memory: 0.5 }, pods: 0 };
     const members = () => Array.from({ length: size }, () => ({}) as never);
     system.spawn('load', loadActor, {
       measure: () => now.load,

@@ -58,6 +58,17 @@ const objects: readonly (readonly [KindName, object])[] = [
       },
     },
   ],
+  [
+    'PersistentVolumeClaim',
+    {
+      metadata: {
+        name: 'old',
+        namespace: 'default',
+        annotations: { 'skein.dev/old-volume-of': 'here' },
+      },
+      spec: { volumeName: 'here' },
+    },
+  ],
   ['PersistentVolume', { metadata: { name: 'elsewhere' }, spec: { nfs: {} } }],
   ...['here', 'elsewhere'].map((volume): [KindName, object] => [
     'PersistentVolumeClaim',
@@ -89,7 +100,7 @@ describe('removing the state of lost machines', () => {
       const { name = '', namespace = '' } = (object as KubernetesObject).metadata ?? {};
       put(storeKey({ kind, namespace, name }), object);
     }
-    for (const success of removeStaleState(store.view, NOW_MS, () => true))
+    for (const success of removeStaleState(store.view, NOW_MS, (_, claim) => claim !== 'old'))
       store.apply({ compare: [], success });
   });
 
@@ -113,6 +124,10 @@ describe('removing the state of lost machines', () => {
       endedAtMs: NOW_MS,
       endedBy: 'removal',
     });
+  });
+
+  it('forgets the old data of a claim, which no backup has', () => {
+    assert.equal(get('PersistentVolumeClaim', 'old'), undefined);
   });
 
   it('leaves pods to their controllers, and lets those without one wait for a node', () => {
