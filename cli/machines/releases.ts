@@ -47,7 +47,7 @@ async function releaseOf(executable: Buffer, version: string, shown: string): Pr
     (_, index) => index * PART_BYTES,
   );
   const parts = starts.map((start) =>
-    promisify(gzip)(executable.subarray(start, start + PART_BYTES), { level: 2 }),
+    promisify(gzip)(executable.subarray(start, start + PART_BYTES), { level: 4 }),
   );
   const compressed = Buffer.concat(await Promise.all(parts));
   return { version, architecture, digest: digestOf(executable), compressed };
