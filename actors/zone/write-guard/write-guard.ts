@@ -63,7 +63,9 @@ export function createWriteGuard(options: WriteGuardOptions): ProposalGuard {
         : refusalOf(options, proposal, behalf);
     if (why === undefined) return overtakes(options, proposal) ? outpaced() : undefined;
     options.refused(proposal, why);
-    return new SkeinError('forbidden', why, { reason: 'judged' });
+    // The client of a peer that has just been removed can ask another peer.
+    const code = options.nodeOf(proposal.peer) === undefined ? 'unavailable' : 'forbidden';
+    return new SkeinError(code, why, { reason: 'judged' });
   };
 }
 

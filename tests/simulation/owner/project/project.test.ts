@@ -25,12 +25,14 @@ describe('the simulated owner of a project', () => {
     assert.match(commands, /^get nodes --zone office => 0$/m);
   });
 
-  it('repeats an upgrade while the peer that has its release leaves, and succeeds', async () => {
-    const commands = await commandsOf(
-      '8119 project agent: add aws 2 kill=2; again; wait 20; remove db kill=4; upgrade kill=3; again',
-    );
-    assert.match(commands, /^upgrade apply \S+ => 137\nupgrade apply \S+ => 0$/m);
-  });
+  // With seed 1, the request reaches the leader just after that peer was removed.
+  for (const seed of [8119, 1])
+    it(`repeats an upgrade while the peer that has its release leaves, and succeeds (seed ${seed})`, async () => {
+      const commands = await commandsOf(
+        `${seed} project agent: add aws 2 kill=2; again; wait 20; remove db kill=4; upgrade kill=3; again`,
+      );
+      assert.match(commands, /^upgrade apply \S+ => 137\nupgrade apply \S+ => 0$/m);
+    });
 
   for (const [rule, sequence] of Object.entries(KEPT_PROJECT_SEQUENCES))
     it(`finds that ${rule}`, () => expectPass(parseSequence(sequence)));
