@@ -178,7 +178,8 @@ describe('a geo-replicated claim in zones of release 0.5.0', function () {
   });
 
   it('is protected by zones of both releases, and after all have finished their upgrade', async () => {
-    await skein('b', 'protect shop --survive zone');
+    await skein('a', 'protect shop --survive zone');
+    await skein('b', 'protect shop');
     for (const zone of ['c', 'a']) await upgrade(zone);
     for (const zone of ZONES) await skein(zone, 'upgrade finish');
     await skein('a', 'protect shop');
