@@ -21,7 +21,7 @@ export const spreadCommand: Command = {
   flags: {
     over: {
       value: 'ZONES',
-      help: 'only these zones, such as office,paris; naming only the home zone ends the spread',
+      help: 'only these zones, such as office,paris; the home zone alone ends the spread',
     },
     prefer: {
       value: 'WHAT',
