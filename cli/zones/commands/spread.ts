@@ -21,7 +21,7 @@ export const spreadCommand: Command = {
   flags: {
     over: {
       value: 'ZONES',
-      help: 'only these zones, such as office,paris; the home zone alone ends the spread',
+      help: 'only these zones, such as a,b; the home zone alone ends the spread',
     },
     prefer: {
       value: 'WHAT',
