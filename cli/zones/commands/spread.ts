@@ -21,7 +21,7 @@ export const spreadCommand: Command = {
   flags: {
     over: {
       value: 'ZONES',
-      help: 'only these zones, such as a,b; the home zone alone ends the spread',
+      help: 'only these zones, such as office,paris; the home zone alone ends the spread',
     },
     prefer: {
       value: 'WHAT',
@@ -29,7 +29,7 @@ export const spreadCommand: Command = {
     },
     ...Object.fromEntries(SETTINGS.map(({ name, flag }) => [name, flag])),
     adopt: {
-      help: 'replace objects of the same names in zones that have shared their own namespace',
+      help: 'replace objects of the same names in zones that share their own namespace',
     },
     ...leaveDataFlag,
     'no-admins': { help: 'give administrators of the other zones no rights in it' },
