@@ -13,6 +13,8 @@ import { useSite } from './site-fixture.ts';
 import { addressOf } from './site.ts';
 
 const ENVIRONMENT = `${EXPORT_KEYS} SKEIN_BACKUP_PASSPHRASE='a passphrase for tests'; cd shop`;
+/** Three zones save the shop's built image at once. */
+const BACKUP_TIMEOUT_MS = 600_000;
 const OLD_SKEIN = '../old/skein';
 const HAS_ORDERS = "--in db -- psql -U postgres -c 'select 1/count(*) from orders'";
 
@@ -62,6 +64,12 @@ describe('three zones of 0.5.0 with a protected shop, a backup schedule and a lo
         ({ code }) => code === 0,
       )
     ).output;
+  const untilBackup = (command: string): Promise<string> =>
+    eventually(
+      () => run(command),
+      (status) => /^Last/m.test(status),
+      BACKUP_TIMEOUT_MS,
+    );
   const listOrdersAt = (index: number): Promise<string> =>
     until(`curl -fsSk -m 20 --connect-to ::${addressOf(index)}: https://${hostOf('shop')}/orders`);
 
@@ -131,7 +139,7 @@ describe('three zones of 0.5.0 with a protected shop, a backup schedule and a lo
     await work(`env | grep ^AWS_ > ../keys
       ${OLD_SKEIN} create secret generic bucket -n kube-system --from-env-file ../keys
       ${OLD_SKEIN} backup schedule ${BUCKET} --volumes --secret kube-system/bucket`);
-    await until(`${OLD_SKEIN} backup schedule | grep ^Last`);
+    await untilBackup(`${OLD_SKEIN} backup schedule`);
   });
 
   it('keep the shop through the upgrade of its primary zone, a deployment and a dump', async () => {
@@ -170,7 +178,7 @@ describe('three zones of 0.5.0 with a protected shop, a backup schedule and a lo
   it('get a schedule that follows the database, and keep the earlier backups', async () => {
     const [earlier] = /\S+\.backup/.exec(await run(`skein restore ${BUCKET} --list`))!;
     await work(`skein backup schedule ${BUCKET} --volumes --secret kube-system/bucket`);
-    await until('skein backup schedule --zone london | grep ^Last');
+    await untilBackup('skein backup schedule --zone london');
     await work(`skein backup verify -n shop ${HAS_ORDERS}`);
     assert.ok((await run(`skein restore ${BUCKET} --list`)).includes(earlier));
     // No authority issues certificates for the shop's host.
