@@ -198,11 +198,11 @@ export async function applyUpgrade(
   for (const { zone, client } of zones) {
     // The upgrade of an earlier run may be restarting the peer.
     await throughOutage(client, terminal.interrupted, async () => {
-      await checkFormatLevel(client, zones.length > 1 ? `Zone ${zone}` : 'This zone');
       await assertAdministrator(
         client,
         `upgrade ${zones.length > 1 ? `zone ${zone}` : 'machines'}`,
       );
+      await checkFormatLevel(client, zones.length > 1 ? `Zone ${zone}` : 'This zone');
     });
     await warnOfTunnels(client, terminal);
   }
