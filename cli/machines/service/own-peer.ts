@@ -1,7 +1,7 @@
 // The requests that `skein install` sends to this machine's own peer, regardless of KUBECONFIG.
 
 import { join } from 'node:path';
-import { asFailure } from '../../shell/failure.ts';
+import { asFailure, unlessUnavailable } from '../../shell/failure.ts';
 import { openSession, type Session } from '../../client/session.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { probeText, requestProbe } from '../../health/doctor-probe.ts';
@@ -43,10 +43,15 @@ export const whyInUse = (dataDirectory: string, terminal: Terminal): Promise<str
     return undefined;
   }).catch((error: unknown) => `its contents cannot be checked (${asFailure(error).message})`);
 
-/** Throws if the peer's zone is too old for this release. A peer that does not respond is checked when it starts. */
+/**
+ * Throws if the peer's zone is too old for this release. A peer that does not respond, or whose kubeconfig may not read
+ * the level, is checked when it starts.
+ */
 export async function checkOwnLevel(dataDirectory: string, terminal: Terminal): Promise<void> {
   if (!(await isReady(dataDirectory, terminal))) return;
-  await withOwnPeer(dataDirectory, terminal, ({ client }) => checkFormatLevel(client, 'This zone'));
+  await withOwnPeer(dataDirectory, terminal, ({ client }) =>
+    unlessUnavailable(checkFormatLevel(client, 'This zone')),
+  );
 }
 
 /** Whether the peer serves its API, and its zone has a leader. */
