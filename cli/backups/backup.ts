@@ -6,17 +6,12 @@ import { createWriteStream, existsSync } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import type { OperationContext } from '../client/session.ts';
 import { saveImages } from './backup-images.ts';
-import {
-  type SaveOptions,
-  type UnsavedClaims,
-  boundClaims,
-  remoteClaims,
-  saveClaims,
-} from './claim-saving.ts';
+import { type SaveOptions, boundClaims, remoteClaims, saveClaims } from './claim-saving.ts';
 import type { StorageContext } from '../storage/storage-context.ts';
 import { asFailure, refused, unreachablePeer } from '../shell/failure.ts';
 import { replaceFile } from '../../runtime/index.ts';
 import { readBackupLabel, checkBackup } from '../../actors/index.ts';
+import type { SavedClaim } from './frozen-claim.ts';
 
 export interface BackupOptions {
   readonly path: string;
@@ -68,10 +63,10 @@ export async function writeBackup(
 export async function backUpVolumes(
   context: StorageContext,
   options: SaveOptions,
-): Promise<UnsavedClaims & { readonly failedImages: readonly string[] }> {
+): Promise<{ readonly unsaved: readonly SavedClaim[]; readonly failedImages: readonly string[] }> {
   const bound = await boundClaims(context.client);
   const remote = await remoteClaims(context.client, bound);
   const unsaved = await saveClaims(context, [...bound, ...remote], options);
   const { images = [] } = await checkBackup(options.backup, options.seal.passphrase);
-  return { ...unsaved, failedImages: await saveImages(context, images, options) };
+  return { unsaved, failedImages: await saveImages(context, images, options) };
 }

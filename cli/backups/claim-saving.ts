@@ -79,12 +79,6 @@ export async function remoteClaims(
   );
 }
 
-export interface UnsavedClaims {
-  readonly failed: readonly SavedClaim[];
-  /** Their data is in another zone, which must save them. */
-  readonly skipped: readonly SavedClaim[];
-}
-
 export type Seal = Parameters<typeof sealVolume>[0] & { readonly passphrase: string };
 
 export interface SaveOptions extends Freezing {
@@ -93,17 +87,16 @@ export interface SaveOptions extends Freezing {
   readonly seal: Seal;
 }
 
-/** Each failure is reported, and does not hold up the other claims. */
+/** Resolves with the claims that have no consistent copy. Each is reported, and does not hold up the others. */
 export async function saveClaims(
   context: StorageContext,
   claims: readonly SavedClaim[],
   options: SaveOptions,
-): Promise<UnsavedClaims> {
+): Promise<readonly SavedClaim[]> {
   const { terminal } = context;
   const { backup, seal } = options;
   await mkdir(volumeFolder(backup), { recursive: true, mode: 0o700 });
-  const failed: SavedClaim[] = [];
-  const skipped: SavedClaim[] = [];
+  const unsaved: SavedClaim[] = [];
   for (const claim of claims) {
     const what = `${claim.namespace}/${claim.name}`;
     try {
@@ -118,25 +111,26 @@ export async function saveClaims(
             ? 'it is a standby, and another zone has its current data'
             : otherZoneText(claim.otherZone);
         terminal.err(`Skipped claim ${what}: ${why}.\n`);
-        skipped.push(claim);
+        unsaved.push(claim);
         continue;
       }
       if (saved.isTorn) {
         const good = goodCopyText(await findBackup(await openFolder(terminal, backup)), claim);
         terminal.err(
-          `Warning: The copy of claim ${what} is torn, so a database may not start from it, or lose rows: ${saved.how}.${good}\nFor a consistent copy, ${TORN_REMEDY}.\n`,
+          `The copy of claim ${what} is torn, so a database may not start from it, or lose rows: ${saved.how}.${good}\nFor a consistent copy, ${TORN_REMEDY}.\n`,
         );
+        unsaved.push(claim);
         continue;
       }
       terminal.err(`Saved the data of claim ${what}: ${saved.how}.\n`);
       await recordBackup(source.context.client, claim, seal.label.createdAt);
     } catch (error) {
       if (terminal.interrupted.aborted) throw error;
-      failed.push(claim);
+      unsaved.push(claim);
       terminal.err(`Failed to save claim ${what}: ${asFailure(error).message}\n`);
     }
   }
-  return { failed, skipped };
+  return unsaved;
 }
 
 /** A claim as the zone with its current data has it. */

@@ -6,7 +6,8 @@ import { wrongUsage } from '../shell/failure.ts';
 import type { Arguments, FlagDefinitions } from '../shell/flags.ts';
 
 export const volumeFlags: FlagDefinitions = {
-  volumes: { help: 'with the files of all claims and the loaded images, in FILE.volumes' },
+  volumes: { help: 'with the files of all claims and the loaded images (the default)' },
+  'no-volumes': { help: 'only the objects and keys, without any data of claims' },
   'max-pause': {
     value: 'TIME',
     help: `how long pods that write may be frozen; 0 never freezes (default: ${PAUSE_SECONDS}s)`,
@@ -19,10 +20,19 @@ export interface Freezing {
   readonly mustFreeze: boolean;
 }
 
-export function freezingOf(args: Arguments): Freezing {
-  const mustFreeze = args.isSet('freeze') === true;
-  const given = mustFreeze ? 'freeze' : args.text('max-pause') && 'max-pause';
-  if (given && args.isSet('volumes') !== true) throw wrongUsage(`--${given} needs --volumes.`);
+/** Undefined if no flag says whether volumes are included. */
+export function includesVolumes(args: Arguments): boolean | undefined {
+  if (args.isSet('no-volumes') !== true) return args.isSet('volumes');
+  const other =
+    ['volumes', 'freeze'].find((flag) => args.isSet(flag)) ??
+    (args.text('max-pause') && 'max-pause');
+  if (other) throw wrongUsage(`--${other} contradicts --no-volumes.`);
+  return false;
+}
+
+/** `wasFreezing` is the setting of an existing schedule. */
+export function freezingOf(args: Arguments, wasFreezing = false): Freezing {
+  const mustFreeze = args.isSet('freeze') ?? wasFreezing;
   const maxPauseSeconds = secondsFlag(
     args,
     'max-pause',

@@ -111,19 +111,18 @@ async function giveTo(
   }
 }
 
-/** Resolves with the schedule that was replaced, if the user may read it. */
 export async function scheduleBackups(
   context: ScheduleContext,
   wanted: Spec,
-): Promise<BackupScheduleObject | undefined> {
+  replaced: Spec | undefined,
+): Promise<void> {
   const { client } = context;
-  const replaced = await scheduleOf(client).catch(() => undefined);
   if (wanted.volumes !== true) {
     await client.api.backupSchedules.create({ spec: wanted });
-    return replaced;
+    return;
   }
   const { own, partners } = await federationOf(client);
-  const recipients = await findRecipients(context, partners, [own, replaced?.spec.origin]);
+  const recipients = await findRecipients(context, partners, [own, replaced?.origin]);
   const spec = {
     ...wanted,
     ...(recipients.length > 0 && {
@@ -135,7 +134,6 @@ export async function scheduleBackups(
   await client.api.backupSchedules.create({ spec }, { query: { dryRun: 'All' } });
   await giveTo(context, recipients, spec);
   await client.api.backupSchedules.create({ spec });
-  return replaced;
 }
 
 /** Calls `change` for each other zone that still has this schedule. Resolves with the error messages, by zone. */

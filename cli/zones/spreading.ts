@@ -174,14 +174,15 @@ async function chooseZones(
   options: SpreadOptions,
   known: readonly string[],
 ): Promise<readonly string[] | undefined> {
-  const { namespace, zones, settings = {} } = options;
+  const { namespace, zones, prefer, adopts = false, settings = {} } = options;
   const stranger = zones?.find((zone) => !known.includes(zone));
   if (stranger !== undefined)
     throw refused(
       `There is no zone ${JSON.stringify(stranger)}. Known zones: ${known.join(', ')}.`,
     );
   // Changing a setting must not spread the namespace to further zones.
-  const keepsZones = Object.values(settings).some((value) => value !== undefined);
+  const keepsZones =
+    adopts || [prefer, ...Object.values(settings)].some((value) => value !== undefined);
   if (zones !== undefined || !keepsZones) return zones;
   const [placement] = await api.placements(namespace).list();
   return placement?.spec?.zones;

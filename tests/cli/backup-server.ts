@@ -14,6 +14,7 @@ import { createSystemClock } from '../../runtime/index.ts';
 import { createMemoryStore, type MemoryStore } from '../actors/objects/memory-store.ts';
 import { startApiServer, type ApiServer } from './api-server.ts';
 import { createRingLogger } from '../runtime/simulator/ring-logger.ts';
+import { backupSchedules } from '../../actors/resources/backup/schedule-resource.ts';
 
 export const PASSPHRASE = 'a passphrase for tests';
 const authority = { membershipSeed: Buffer.alloc(32, 1), api: { certificate: 'c', key: 'k' } };
@@ -85,7 +86,10 @@ export async function startBackupServer(): Promise<BackupServer> {
       return api.server;
     },
   };
-  const api: ApiServer = await startApiServer({ store, extras: [backups(source)] });
+  const api: ApiServer = await startApiServer({
+    store,
+    extras: [backups(source), backupSchedules({ store, clock: createSystemClock() })],
+  });
   writeFileSync(join(api.directory, 'passphrase'), PASSPHRASE);
   return { api, objects, faults, unread };
 }

@@ -57,7 +57,7 @@ describe('restores from the command line', () => {
     const file = ['shop.backup', '--passphrase-file=passphrase'];
     const kinds = 'configmaps,services,jobs,pods';
     await skein(['apply', '-f', '-'], SHOP);
-    await skein(['backup', ...file]);
+    await skein(['backup', '--no-volumes', ...file]);
     await skein(['delete', kinds, '--all', '-n', 'shop', '--wait=false']);
     const settings = 'data: {colour: red}';
     const changed = `{apiVersion: v1, kind: ConfigMap, metadata: {name: settings}, ${settings}}`;

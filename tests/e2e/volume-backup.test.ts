@@ -104,7 +104,7 @@ describe('a backup with volumes on containerd', function () {
     await inPod(`head -c 8000000 /dev/urandom >/data/large; sh -c '${writer}' >/dev/null 2>&1 &`);
     const file = join(directory, 'cluster.backup');
     const manual = await skein('backup', file, '--volumes', '--max-pause=0', passphrase);
-    assert.equal(manual.code, 0, manual.err);
+    assert.equal(manual.code, 1, manual.err);
     assert.match(manual.err, /shop\/data-db-0 is torn.*last-good\+shop\.data-db-0/);
 
     const busy = join(directory, 'busy');

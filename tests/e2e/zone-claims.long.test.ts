@@ -107,7 +107,8 @@ describe('the claims of a namespace that is protected over the zones a, b and c'
   });
 
   it('are missing from the backup of a zone without access, which says so', async () => {
-    const { err } = await skein('c', `backup ${backup} --volumes ${passphrase}`);
+    const { code, err } = await attempt('c', `backup ${backup} ${passphrase}`);
+    assert.equal(code, 1);
     assert.match(err, /Not included: .* claims: shop\/data-db-0/);
   });
 

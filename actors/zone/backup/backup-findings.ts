@@ -31,9 +31,11 @@ function settingFindings(view: Objects, schedule: BackupSchedule): readonly Back
   if (schedule.volumes === true || !hasVolumes) return [];
   return [
     {
-      isFault: false,
+      // Only `false` records that a user has declined them.
+      isFault: schedule.volumes === undefined,
       sentence: 'the scheduled backups have no data of claims',
-      remedy: 'repeat your `skein backup schedule` command with --volumes and --passphrase-file',
+      remedy:
+        'skein backup schedule --volumes; if they are saved otherwise, --no-volumes confirms that',
     },
   ];
 }

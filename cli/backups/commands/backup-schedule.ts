@@ -1,10 +1,10 @@
 // `skein backup schedule`: sets, shows or removes the schedule of automatic backups.
 
 import type { Command, Invocation } from '../../shell/command.ts';
-import { EXIT, isNotFound, wrongUsage } from '../../shell/failure.ts';
+import { EXIT, isNotFound, wrongUsage, refused } from '../../shell/failure.ts';
 import { givenPassphrase, passphraseFlag, printPassphrase } from '../passphrase-flags.ts';
 import { accessFromEnvironment, assertAccepted, isBucket } from '../backup-folder.ts';
-import { freezingOf, volumeFlags } from '../volume-flags.ts';
+import { volumeFlags } from '../volume-flags.ts';
 import {
   lockFor,
   maxPauseOf,
@@ -21,17 +21,16 @@ import {
 } from '../../zones/backup-schedules.ts';
 import type { Client } from '../../client/client.ts';
 import { volumeReports } from '../../storage/volume-reports.ts';
-import { secondsFlag } from '../../shell/argument-checks.ts';
+import { DEFAULT_INTERVAL, DEFAULT_KEPT, scheduleSettings } from '../schedule-settings.ts';
+import type { Arguments } from '../../shell/flags.ts';
 
 const NAME = 'backup schedule';
-const DAY = '24h';
-const KEPT = 14;
 const PAUSED_TEXT =
   'Paused, because this cluster was restored. If the original is gone, run: skein backup schedule --resume --replaces-original\n';
 const clockText = (seconds: number): string =>
   new Date(seconds * 1_000).toISOString().slice(11, 16);
 
-function settingsText({ spec }: BackupScheduleObject): string {
+function settingsText({ spec }: Pick<BackupScheduleObject, 'spec'>): string {
   const { to, everySeconds, atSeconds, keep, volumes, zones } = spec;
   const every =
     everySeconds % 3_600 === 0
@@ -64,7 +63,7 @@ async function unsavedText(client: Client): Promise<string> {
   const reports = await volumeReports(client, '').catch(() => []);
   if (spec === undefined || reports.length === 0) return '';
   if (spec.volumes !== true)
-    return `Warning: without --volumes, the backups have no data of ${reports.length === 1 ? 'the claim' : `the ${reports.length} claims`} of this zone.\n`;
+    return `Without --volumes, the backups have no data of ${reports.length === 1 ? 'the claim' : `the ${reports.length} claims`} of this zone.\n`;
   return reports
     .filter(
       ({ status: { otherZone } }) =>
@@ -77,18 +76,20 @@ async function unsavedText(client: Client): Promise<string> {
     .join('');
 }
 
-function parseTime(text: string): number {
-  const [, hours, minutes] = /^([01]?\d|2[0-3]):([0-5]\d)$/.exec(text) ?? [];
-  if (hours !== undefined) return Number(hours) * 3_600 + Number(minutes) * 60;
-  throw wrongUsage(`--at ${JSON.stringify(text)} is not a time such as 03:00.`);
-}
-
-async function set({ args, terminal, session }: Invocation, to: string): Promise<void> {
-  const everySeconds = secondsFlag(args, 'every', DAY, { allowsZero: true });
-  const atSeconds = parseTime(args.text('at') ?? '00:00');
-  const given = await givenPassphrase(args, terminal);
-  const passphrase = given ?? newPassphrase();
-  const { maxPauseSeconds } = freezingOf(args);
+async function set(
+  { args, terminal, session }: Invocation,
+  named: string | undefined,
+): Promise<void> {
+  const context = { ...(await session()), terminal };
+  const { client } = context;
+  const [present] = await client.api.backupSchedules.list();
+  const to = named ?? present?.spec.to;
+  if (to === undefined) throw refused('No backups are scheduled: name a directory or bucket.');
+  if (named === undefined && present?.status.isPaused === true)
+    throw refused(
+      'The schedule is paused, and a change would start it. First run: skein backup schedule --resume',
+    );
+  const settings = scheduleSettings(args, to, present?.spec);
   const storesKeys = args.isSet('keys-from-env') === true;
   if (storesKeys && (!isBucket(to) || args.text('secret') !== undefined))
     throw wrongUsage('--keys-from-env is for a bucket, and replaces --secret.');
@@ -97,35 +98,33 @@ async function set({ args, terminal, session }: Invocation, to: string): Promise
     throw wrongUsage(
       '--keys-from-env needs the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.',
     );
-  const secret = storesKeys ? OWN_SECRET_NAME : args.text('secret');
-  const spec = {
-    to,
-    everySeconds,
-    atSeconds,
-    keep: args.count('keep') ?? KEPT,
-    lock: await lockFor(passphrase),
-    ...(secret === undefined ? {} : { secret }),
-    ...(args.isSet('volumes') === true && { volumes: true, maxPauseSeconds }),
-    ...(args.isSet('freeze') === true && { freeze: true }),
-  };
-  const context = { ...(await session()), terminal };
-  const { client } = context;
+  const given = await givenPassphrase(args, terminal);
+  const generated = given === undefined && present === undefined ? newPassphrase() : undefined;
+  const passphrase = given ?? generated;
+  const lock = passphrase === undefined ? present!.spec.lock : await lockFor(passphrase);
   if (access !== undefined) await assertAccepted(context, to, access);
-  if (given === undefined) await printPassphrase(terminal, passphrase);
+  if (generated !== undefined) await printPassphrase(terminal, generated);
   if (access !== undefined) await storeBucketAccess(client, access);
-  const replaced = await scheduleBackups(context, spec);
-  if (given === undefined)
+  const spec = { ...settings, lock, ...(storesKeys && { secret: OWN_SECRET_NAME }) };
+  await scheduleBackups(context, spec, present?.spec);
+  if (generated !== undefined)
     terminal.err(
       'The backups can only be decrypted with this passphrase, and it cannot be recovered: store it outside the cluster.\n',
     );
-  if (replaced !== undefined) terminal.err(`This replaces the schedule: ${settingsText(replaced)}`);
-  if (replaced !== undefined && given === undefined)
-    terminal.err(
-      'Warning: the existing backups need the earlier passphrase, so keep that one too. --passphrase-file sets a schedule with a passphrase that you have.\n',
-    );
-  terminal.err('The first backup starts now. `skein doctor` reports failed and overdue backups.\n');
+  if (present !== undefined) terminal.err(`The schedule is now: ${settingsText({ spec })}`);
+  terminal.err(
+    `${present === undefined ? 'The first' : 'A'} backup starts now. \`skein doctor\` reports failed and overdue backups.\n`,
+  );
   terminal.err(await unsavedText(client));
 }
+
+const namesSetting = (args: Arguments): boolean =>
+  ['every', 'at', 'keep', 'secret', 'max-pause', 'passphrase-file'].some(
+    (flag) => args.text(flag) !== undefined,
+  ) ||
+  ['keys-from-env', 'volumes', 'no-volumes', 'freeze'].some(
+    (flag) => args.isSet(flag) !== undefined,
+  );
 
 async function schedule(invocation: Invocation): Promise<number | void> {
   const { args, terminal, session } = invocation;
@@ -133,15 +132,13 @@ async function schedule(invocation: Invocation): Promise<number | void> {
   const isEnd = args.isSet('off') === true;
   const resumes = args.isSet('resume') === true;
   const replacesOriginal = args.isSet('replaces-original') === true;
-  if (more.length > 0 || [to !== undefined, isEnd, resumes].filter(Boolean).length > 1) {
-    throw wrongUsage('Specify one directory or bucket, --off or --resume.');
-  }
+  const changes = to !== undefined || namesSetting(args);
+  if (more.length > 0 || [changes, isEnd, resumes].filter(Boolean).length > 1)
+    throw wrongUsage(
+      'Specify either settings with at most one directory or bucket, --off or --resume.',
+    );
   if (replacesOriginal && !resumes) throw wrongUsage('--replaces-original needs --resume.');
-  freezingOf(args);
-  if (to !== undefined) return set(invocation, to);
-  if (args.isSet('volumes') === true) {
-    throw wrongUsage('--volumes needs the directory or bucket of the schedule.');
-  }
+  if (changes) return set(invocation, to);
   const context = { ...(await session()), terminal };
   const { client } = context;
   if (resumes) {
@@ -168,12 +165,12 @@ async function schedule(invocation: Invocation): Promise<number | void> {
 
 export const backupScheduleCommand: Command = {
   name: NAME,
-  summary: 'Schedule regular backups, or show the schedule and its status',
+  summary: 'Schedule regular backups, change the named settings, or show the schedule',
   usage: '[/DIRECTORY | s3://BUCKET/PREFIX]',
   flags: {
-    every: { value: 'TIME', help: `from 5m to 31d, such as 6h (default: ${DAY})` },
+    every: { value: 'TIME', help: `from 5m to 31d, such as 6h (default: ${DEFAULT_INTERVAL})` },
     at: { value: 'HH:MM', help: 'when, in UTC (default: 00:00)' },
-    keep: { value: 'N', help: `how many are kept (default: ${KEPT})` },
+    keep: { value: 'N', help: `how many are kept (default: ${DEFAULT_KEPT})` },
     secret: { value: 'NS/NAME', help: 'the Secret with the keys of the bucket' },
     'keys-from-env': { help: 'store the AWS_… variables of this shell as that Secret' },
     ...volumeFlags,
@@ -186,9 +183,10 @@ export const backupScheduleCommand: Command = {
   },
   asksPeer: true,
   examples: [
-    'skein backup schedule s3://backups/skein --volumes --keys-from-env >> passphrase',
+    'skein backup schedule s3://backups/skein --keys-from-env >> passphrase',
     'skein backup schedule s3://backups/skein --secret kube-system/bucket --every 6h',
-    'skein backup schedule /mnt/backups --volumes --at 03:00 --passphrase-file passphrase',
+    'skein backup schedule /mnt/backups --passphrase-file passphrase',
+    'skein backup schedule --at 03:00 --keep 30',
     'skein backup schedule',
   ],
   run: schedule,

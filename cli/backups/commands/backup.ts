@@ -6,13 +6,14 @@ import { EXIT } from '../../shell/failure.ts';
 import { givenPassphrase, passphraseFlag, printPassphrase } from '../passphrase-flags.ts';
 import { boundClaims } from '../claim-saving.ts';
 import type { SavedClaim } from '../frozen-claim.ts';
-import { freezingOf, volumeFlags } from '../volume-flags.ts';
+import { freezingOf, volumeFlags, includesVolumes } from '../volume-flags.ts';
 import { assertReplaceable, backUpVolumes, writeBackup } from '../backup.ts';
 import { lockFor, newPassphrase, readBackupLabel } from '../../../actors/index.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
 
 async function backup({ args, terminal, session }: Invocation): Promise<number> {
   const name = onlyArgument(args, 'Name one file to write.');
+  const hasVolumes = includesVolumes(args) ?? true;
   const freezing = freezingOf(args);
   const path = resolve(terminal.directory, name);
   await assertReplaceable(path, name);
@@ -32,31 +33,29 @@ async function backup({ args, terminal, session }: Invocation): Promise<number> 
   const label = await readBackupLabel(path);
   const { cluster, createdAt, revision } = label;
   terminal.err(`${name} holds cluster ${cluster} as of ${createdAt}, revision ${revision}.\n`);
-  if (args.isSet('volumes') !== true) {
+  if (!hasVolumes) {
     terminal.err(whatIsMissing('images', await boundClaims(context.client)));
     return EXIT.done;
   }
   const seal = { label, lock, passphrase };
-  const { failed, skipped, failedImages } = await backUpVolumes(context, {
+  const { unsaved, failedImages } = await backUpVolumes(context, {
     backup: path,
     seal,
     ...freezing,
   });
-  terminal.err(
-    whatIsMissing(['images of registries', ...failedImages].join(', '), [...failed, ...skipped]),
-  );
-  return failed.length + failedImages.length > 0 ? EXIT.refused : EXIT.done;
+  terminal.err(whatIsMissing(['images of registries', ...failedImages].join(', '), unsaved));
+  return unsaved.length + failedImages.length > 0 ? EXIT.refused : EXIT.done;
 }
 
 function whatIsMissing(images: string, claims: readonly SavedClaim[]): string {
   const names = claims.map(({ namespace, name }) => `${namespace}/${name}`);
-  const data = names.length === 0 ? '' : `, and the data of these claims: ${names.join(', ')}`;
+  const data = names.length === 0 ? '' : `, and a usable copy of these claims: ${names.join(', ')}`;
   return `Not included: ${images}, logs${data}.\n`;
 }
 
 export const backupCommand: Command = {
   name: 'backup',
-  summary: 'Write the whole cluster to an encrypted file',
+  summary: 'Write the whole cluster to an encrypted file, and its volumes to FILE.volumes',
   usage: 'FILE',
   flags: {
     ...volumeFlags,
@@ -66,7 +65,7 @@ export const backupCommand: Command = {
   examples: [
     'skein backup cluster.backup >> passphrase',
     'skein backup cluster.backup --passphrase-file passphrase',
-    'skein backup cluster.backup --volumes >> passphrase',
+    'skein backup objects.backup --no-volumes >> passphrase',
   ],
   run: backup,
 };

@@ -30,7 +30,7 @@ const failureCheck: Check = ({ backup }) => {
       peers: failure === undefined ? [] : [failure.by],
       sentence: [age, why].filter((part) => part !== '').join(', and '),
       remedy:
-        'fix the cause; the backup is retried within minutes, and skein backup FILE --volumes makes one now',
+        'fix the cause; the backup is retried within minutes, and skein backup FILE makes one now',
     },
   ];
 };

@@ -183,7 +183,7 @@ describe("a database's volume on simulated machines", () => {
     runOnSite({ aws: 1 }, async ({ skein, home, write, world }) => {
       await skein('deploy');
       write('passphrase', 'a passphrase of some length');
-      for (const words of ['one.backup --volumes', 'two.backup --volumes', 'one.backup']) {
+      for (const words of ['one.backup', 'two.backup', 'one.backup --no-volumes']) {
         await world.sleep(2);
         await skein(`backup ${words} ${PASSPHRASE}`);
       }

@@ -32,7 +32,7 @@ const backUp: PlanOperation = (owner) => {
   const writes = database.writes();
   writePassphrase(home);
   return {
-    line: `backup ${BACKUP} --volumes ${PASSPHRASE_FLAG}`,
+    line: `backup ${BACKUP} ${PASSPHRASE_FLAG}`,
     isPossible: () => isDatabaseFree(owner),
     brokenPromise: async () =>
       existsSync(join(home, `${BACKUP}.volumes`, `${NAMESPACE}.${CLAIM}`))
@@ -49,7 +49,7 @@ const schedule: PlanOperation = ({ project, home, sharesHome }) => {
   mkdirSync(join(home, FOLDER), { recursive: true });
   project.hasSchedule = true;
   return {
-    line: `backup schedule ${join(home, FOLDER)} --volumes --every 5m ${PASSPHRASE_FLAG}`,
+    line: `backup schedule ${join(home, FOLDER)} --every 5m ${PASSPHRASE_FLAG}`,
     isPossible: () => true,
   };
 };
