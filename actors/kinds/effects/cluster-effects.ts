@@ -110,7 +110,7 @@ export const CLUSTER_EFFECTS: EffectTable = {
   'apiregistration.v1.ServiceReference': { objects: 'name namespace port' },
 
   'skein.dev/v1.AlertReceiver': { 'zone/health': 'spec' },
-  'skein.dev/v1.AlertReceiverSpec': { 'zone/health': 'from secret severity to type url' },
+  'skein.dev/v1.AlertReceiverSpec': { 'zone/health': 'from secret severity to type url withLogs' },
   'skein.dev/v1.Placement': { 'zone/federation': 'spec' },
   'skein.dev/v1.PlacementSpec': {
     'zone/federation': PLACEMENT_FIELDS.map(([name]) => name).join(' '),

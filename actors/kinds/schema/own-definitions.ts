@@ -18,6 +18,7 @@ export const OWN_DEFINITIONS: Readonly<Record<string, Readonly<Record<string, st
     to: 'string[]',
     type: 'string',
     url: 'string',
+    withLogs: 'boolean',
   },
   'skein.dev/v1.AlertReceiverStatus': {
     conditions: 'meta.v1.Condition[] list=map:type patch=merge key=type',

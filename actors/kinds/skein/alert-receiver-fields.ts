@@ -14,6 +14,8 @@ export interface AlertReceiverSpec {
   secret?: string;
   /** The minimum severity of the alerts that the receiver gets. */
   severity?: AlertSeverity;
+  /** Whether notifications quote the logs of containers, which may contain secrets. */
+  withLogs?: boolean;
   /** The addresses that get e-mail. */
   to?: string[];
   /** The sender of e-mail; absent: the first address in `to`. */

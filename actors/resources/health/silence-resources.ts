@@ -16,8 +16,18 @@ import { writeRecords } from '../zone-settings.ts';
 import { nameCell, namespaceProblem, textAt } from './alert-dependencies.ts';
 import type { AlertDependencies } from './alert-dependencies.ts';
 import type { z } from 'zod';
+import type { UserAction } from '../../objects/store/write-origin.ts';
+import { SKEIN_GROUP } from '../../kinds/skein/placement.ts';
 
 const NAMESPACE_SILENCES_LIMIT = 20;
+const SILENCING_THE_ZONE: UserAction = {
+  verb: 'create',
+  group: SKEIN_GROUP,
+  resource: SILENCES,
+  subresource: '',
+  namespace: '',
+  name: '',
+};
 
 /** Why a silence could never match. `own` is the namespace of the request, if it has one. */
 function unknownTarget(
@@ -64,7 +74,7 @@ const deletion = (name: string): Operation & { readonly key: string } => ({
 async function createSilence(
   { store, objects: { view }, clock }: AlertDependencies,
   kind: string,
-  { body, namespace, user, behalf }: ExtraRequest,
+  { body, namespace, user, may, behalf }: ExtraRequest,
 ) {
   const parsed = silenceRequest.safeParse(body['spec']);
   if (!parsed.success) {
@@ -91,6 +101,7 @@ async function createSilence(
     selector: [`namespace=${namespace}`, meant.selector?.trim() || []].flat().join(','),
     namespace,
     namespaceUid: uidOfNamespace(view, namespace),
+    isForAllReceivers: may(SILENCING_THE_ZONE),
   };
   const untilMs = setAtMs + seconds * 1_000;
   const silence: Silence = { ...meant, ...own, untilMs, setAtMs, by: user.name };
@@ -154,7 +165,8 @@ export const silenceResources = (deps: AlertDependencies): readonly ExtraResourc
     plural: NAMESPACE_SILENCES,
     singular: 'namespacesilence',
     kind: 'NamespaceSilence',
-    description: 'Like an AlertSilence, for the alerts of its namespace only.',
+    description:
+      'Like an AlertSilence, for the alerts of its namespace only. It applies to the receivers of the zone only if its author may create AlertSilences.',
     namespaced: true,
   }),
 ];

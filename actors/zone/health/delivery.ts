@@ -101,14 +101,15 @@ export async function deliver(
   // All alerts of a notification are in one namespace, or have none.
   const namespace = pending?.firing.find(({ alert }) => alert.sample === undefined)?.alert
     .namespace;
-  const mayReadLogs = (of: string): boolean => !name.includes('/') || name.startsWith(`${of}/`);
+  const getsLogs = receiver.ok && receiver.value.withLogs === true;
+  const mayRead = (of: string): boolean => !name.includes('/') || name.startsWith(`${of}/`);
   const findings =
     namespace === undefined
       ? []
       : await diagnoseObjects(diagnoser, {
           namespace,
-          mayReadLogs,
-          mayList: (_resource, of) => mayReadLogs(of),
+          mayReadLogs: (of) => getsLogs && mayRead(of),
+          mayList: (_resource, of) => mayRead(of),
           hidesValues: true,
         });
   const notice = pending && notificationOf(pending, source(), findings, clock.wallMs());

@@ -29,7 +29,13 @@ import {
   topicsOf,
 } from './pending-notifications.ts';
 import type { PendingNotification, AlertSnapshot, Listener } from './pending-notifications.ts';
-import { silencedBy, silenceRecords, silencesIn, withdrawnNodes } from './silences.ts';
+import {
+  silencedBy,
+  silenceRecords,
+  silencesIn,
+  withdrawnNodes,
+  isForAllReceivers,
+} from './silences.ts';
 import { backoffAfter, type ReceiverBackoff } from './receivers/retry-backoff.ts';
 import { orNamespaceReceivers, receiverRecords } from './receivers/namespace-receivers.ts';
 
@@ -78,11 +84,13 @@ const isBackingOff = ({ rests }: NotifierState, receiver: string): boolean =>
 function snapshotOf(state: NotifierState, nowMs: number): AlertSnapshot {
   const { store, objects, aloneMs } = state;
   const silences = [...silencesIn(store.view, objects.view).values()];
+  const ofZone = silences.filter(isForAllReceivers);
   const withdrawn = withdrawnNodes(objects.view.list('Node'));
   return {
     firing: firingIn(store.view),
     deliveries: deliveryRecords.list(store.view),
-    isSilenced: (alert) => silencedBy(alert, silences, withdrawn, nowMs) !== undefined,
+    isSilenced: (alert, isInNamespace = false) =>
+      silencedBy(alert, isInNamespace ? silences : ofZone, withdrawn, nowMs) !== undefined,
     aloneMs,
   };
 }

@@ -73,7 +73,8 @@ export interface PendingNotification {
 export interface AlertSnapshot {
   readonly firing: ReadonlyMap<string, Alert>;
   readonly deliveries: ReadonlyMap<string, AlertDelivery>;
-  readonly isSilenced: (alert: Alert) => boolean;
+  /** For the receivers of the zone, unless `isInNamespace` is set. */
+  readonly isSilenced: (alert: Alert, isInNamespace?: boolean) => boolean;
   /** Since when each alert has had no other alert that explains it. */
   readonly aloneMs: ReadonlyMap<string, number>;
 }
@@ -97,6 +98,7 @@ export function snapshotFor(
     namespace === scope.namespace && namespaceUid === scope.namespaceUid;
   return {
     ...snapshot,
+    isSilenced: (alert) => snapshot.isSilenced(alert, true),
     firing: new Map([...snapshot.firing].filter(([, alert]) => isOwn(alert))),
     deliveries: new Map([...snapshot.deliveries].filter(([, { alert }]) => isOwn(alert))),
   };

@@ -41,6 +41,8 @@ const silenceSchema = silenceRequest.omit({ seconds: true }).extend({
   /** Set for a silence that applies only to the alerts of this namespace. */
   namespace: z.string().exactOptional(),
   namespaceUid: z.string().exactOptional(),
+  /** Set on the silence of a namespace if its author may also silence the receivers of the zone. */
+  isForAllReceivers: z.boolean().exactOptional(),
 });
 export type Silence = RecordValue<typeof silenceSchema>;
 
@@ -96,6 +98,9 @@ export const withdrawnNodes = (nodes: readonly Stored<'Node'>[]): ReadonlySet<st
   new Set(
     nodes.filter(({ spec }) => spec?.unschedulable === true).map(({ metadata }) => metadata.name),
   );
+
+export const isForAllReceivers = (silence: Silence): boolean =>
+  silence.namespace === undefined || silence.isForAllReceivers === true;
 
 /** Why an alert is silenced; undefined if it is not. */
 export function silencedBy(

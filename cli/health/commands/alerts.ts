@@ -14,10 +14,12 @@ const HEADER = ['SEVERITY', 'SINCE', 'RULE', 'WHAT', 'NOTIFIED'];
 
 function notifiedText({ status }: AlertObject, nowMs: number): string {
   const { told, partOf, silencedBy } = status;
-  if (silencedBy !== undefined) return `nobody (silenced by ${silencedBy})`;
+  const receivers = told
+    .map(({ receiver, at }) => `${receiver} ${agoText(at, nowMs)} ago`)
+    .join(', ');
+  if (silencedBy !== undefined) return `${receivers || 'nobody'} (silenced by ${silencedBy})`;
   if (partOf !== undefined) return `with ${partOf}`;
-  if (told.length === 0) return 'nobody yet';
-  return told.map(({ receiver, at }) => `${receiver} ${agoText(at, nowMs)} ago`).join(', ');
+  return receivers || 'nobody yet';
 }
 
 /** Sorts alerts: the most severe first, then the newest. */

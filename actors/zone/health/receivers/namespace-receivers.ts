@@ -31,6 +31,7 @@ export const namespaceReceiverSpec = z.object({
   /** The name of a Secret in the same namespace. */
   secret: z.string().max(253).exactOptional(),
   severity: severitySchema.exactOptional(),
+  withLogs: z.boolean().exactOptional(),
   to: z.array(z.string().max(254)).exactOptional(),
   from: z.string().max(254).exactOptional(),
 });

@@ -21,6 +21,7 @@ export interface Receiver {
   readonly ca?: string | undefined;
   readonly to: readonly string[];
   readonly from: string;
+  readonly withLogs?: boolean | undefined;
   /** Set for the receiver of a namespace, which may not send to every address. */
   readonly policy?: TargetPolicy;
 }
@@ -50,7 +51,7 @@ export function receiverOf(
   }: { readonly metadata: { readonly name: string }; readonly spec?: AlertReceiverSpec },
   view: Pick<ObjectView, 'get'>,
 ): Result<Receiver> {
-  const { type = 'webhook', secret, to = [], from = to[0] ?? '' } = spec;
+  const { type = 'webhook', secret, to = [], from = to[0] ?? '', withLogs } = spec;
   const [namespace = '', key = ''] = (secret ?? '').split('/');
   const found = secret === undefined ? undefined : view.get('Secret', namespace, key);
   if (secret !== undefined && found === undefined) return refuse(`Secret ${secret} not found`);
@@ -73,5 +74,16 @@ export function receiverOf(
     return refuse('a token or password is only sent over https: change `url`');
   }
   const { name } = metadata;
-  return ok({ name, type, url, token, username, password, ca: text('ca.crt'), to, from });
+  return ok({
+    name,
+    type,
+    url,
+    token,
+    username,
+    password,
+    ca: text('ca.crt'),
+    to,
+    from,
+    ...(withLogs && { withLogs }),
+  });
 }

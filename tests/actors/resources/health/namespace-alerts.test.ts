@@ -6,10 +6,14 @@ import { join } from 'node:path';
 import { createObjects, inNameOf } from '../../../../actors/objects/store/object-store.ts';
 import { alertResources } from '../../../../actors/resources/health/alert-resources.ts';
 import { alertRecords, idOf, type Alert } from '../../../../actors/zone/health/alert.ts';
-import { snapshotFor } from '../../../../actors/zone/health/pending-notifications.ts';
+import {
+  snapshotFor,
+  pendingNotifications,
+  type AlertSnapshot,
+} from '../../../../actors/zone/health/pending-notifications.ts';
 import { receiverRecords } from '../../../../actors/zone/health/receivers/namespace-receivers.ts';
 import type { Receiver } from '../../../../actors/zone/health/receivers/receiver.ts';
-import { silenceRecords } from '../../../../actors/zone/health/silences.ts';
+import { silenceRecords, isForAllReceivers } from '../../../../actors/zone/health/silences.ts';
 import { kubeconfigText } from '../../../../cli/client/kubeconfig/kubeconfig-text.ts';
 import type { Operation } from '../../../../consensus/index.ts';
 import { createSystemClock, ok } from '../../../../runtime/index.ts';
@@ -191,6 +195,38 @@ describe('the editor of a namespace', () => {
     const snapshot = { firing, deliveries, aloneMs: new Map(), isSilenced: () => false };
     const own = snapshotFor(snapshot, { scope: { namespace: 'shop', namespaceUid: 'new' } });
     assert.deepEqual([...own.firing.keys(), ...own.deliveries.keys()], ['3', '3']);
+  });
+
+  it("silences only the namespace's receivers, unlike an administrator", async () => {
+    await bob('alerts silence crashing web --for 1h --why editor');
+    await admin('alerts silence crashing web -n shop --for 1h --why administrator');
+    const silences = [...silenceRecords.list(store.view).values()].filter(
+      ({ name }) => name === 'web',
+    );
+    assert.deepEqual(
+      silences.filter(isForAllReceivers).map(({ why }) => why),
+      ['administrator'],
+    );
+
+    const snapshot: AlertSnapshot = {
+      firing: new Map([['crash', crashIn('shop')]]),
+      deliveries: new Map(),
+      aloneMs: new Map([['crash', 0]]),
+      isSilenced: (_alert, isInNamespace = false) => isInNamespace,
+    };
+    const listeners = [
+      { name: 'zone', severity: 'warning' },
+      { name: 'shop/team', severity: 'warning', scope: { namespace: 'shop', namespaceUid: 'uid' } },
+    ] as const;
+    const { notifications } = pendingNotifications(
+      snapshot,
+      listeners,
+      crashIn('shop').firedAtMs + 3_600_000,
+    );
+    assert.deepEqual(
+      notifications.map(({ receiver }) => receiver),
+      ['zone'],
+    );
   });
 
   it('cannot write the records of others through a peer, because the leader checks them', async () => {

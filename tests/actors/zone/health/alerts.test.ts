@@ -229,8 +229,12 @@ describe('alerts', () => {
     assert.deepEqual([received, records()], [[], 0]);
   });
 
-  it('quote the last log lines of a crashing container, without terminal control characters', async () => {
+  async function noticeOfCrash(settings: { readonly withLogs?: true }): Promise<string> {
     const { cluster, received } = await watched(5, ['one', 'two'], () => true);
+    await cluster.change('AlertReceiver', 'phone', (old) => ({
+      ...old,
+      spec: { ...old.spec, ...settings },
+    }));
     const nowMs = cluster.eye().simulated.clock.wallMs();
     const [startedAt, finishedAt] = [timestamp(nowMs - 5 * SECOND), timestamp(nowMs)];
     const ended = { exitCode: 3, startedAt, finishedAt };
@@ -249,8 +253,18 @@ describe('alerts', () => {
     }));
     await cluster.until('it is told', () => received.length > 0, 2 * MINUTE);
     assert.equal(received[0]!.title, '[office] Pod default/shop keeps crashing on one');
+    return received[0]!.text;
+  }
+
+  it('quote no logs by default', async () => {
+    const text = await noticeOfCrash({});
+    assert.match(text, /exited with code 3/);
+    assert.doesNotMatch(text, /first|no +database/);
+  });
+
+  it('quote the last log lines on request, without terminal control characters', async () => {
     assert.match(
-      received[0]!.text,
+      await noticeOfCrash({ withLogs: true }),
       /exited with code 3.*\nLast log lines:\n> first\n> no {2}database\n/,
     );
   });
