@@ -52,7 +52,9 @@ describe('the tutorial of a database', function () {
     const install = 'tar -xzf skein-0.5.0-*.tar.gz; skein-0.5.0/skein install';
     const [first, ...others] = MACHINES.map(site().machine);
     await first!.run(install);
-    const [token] = (await first!.run('skein token create --admin 2>/dev/null')).split('\n');
+    const [token] = (await first!.run('skein token create --admin --uses 2 2>/dev/null')).split(
+      '\n',
+    );
     for (const machine of others) await machine.run(`${install} 192.0.2.11 --token ${token}`);
   }
 

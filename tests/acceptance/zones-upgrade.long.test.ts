@@ -181,6 +181,10 @@ describe('three zones of 0.5.0 with a protected shop, a backup schedule and a lo
     await untilBackup('skein backup schedule --zone london');
     await work(`skein backup verify -n shop ${HAS_ORDERS}`);
     assert.ok((await run(`skein restore ${BUCKET} --list`)).includes(earlier));
+    // The token that `install` of 0.5.0 has printed admits 10,000 machines.
+    const [revocation] =
+      /skein token revoke \w+/.exec((await site().onLaptop('skein doctor')).output) ?? [];
+    if (revocation !== undefined) await run(revocation);
     // No authority issues certificates for the shop's host.
     await eventually(
       async () => (await site().onLaptop('skein doctor --zone all')).output,

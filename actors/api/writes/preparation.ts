@@ -1,7 +1,7 @@
 // Validates a request body by the rules of its kind, and reports errors as Kubernetes does.
 
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
-import type { Namespace, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
+import type { Namespace, PersistentVolumeClaim, Pod, Service } from 'kubernetes-types/core/v1.d.ts';
 import type { ManagedFieldsEntry } from 'kubernetes-types/meta/v1.d.ts';
 import { isObject, randomUuid } from '../../../runtime/index.ts';
 import { prepareMutated } from '../../admission/changed-object.ts';
@@ -38,6 +38,8 @@ import { movedClassWarnings } from '../../kinds/core/previous-classes.ts';
 import { droppedImageWarnings } from '../../objects/images/zone-images.ts';
 import { protectionWarnings } from './protection-warnings.ts';
 import { ruleWarnings } from './rule-warnings.ts';
+import { externalIpsMigration, whyOnlyAdministrators } from '../../objects/routing/external-ips.ts';
+import { hasMigrated } from '../../objects/upgrade/migration.ts';
 
 /** The part of an object that a write may change. */
 export type Part = 'object' | 'finalize' | StatusSubresource | PartName;
@@ -159,8 +161,21 @@ function checkOnlyDefault(exchange: Exchange, next: KubernetesObject): void {
   throw forbidden(namesOf(exchange), name, why);
 }
 
+function checkExternalIps(
+  exchange: Exchange,
+  next: KubernetesObject,
+  old?: KubernetesObject,
+): void {
+  const { definition, authorization, user, gateway } = exchange;
+  if (definition.id !== 'Service' || !hasMigrated(gateway.store.view, externalIpsMigration)) return;
+  const why = whyOnlyAdministrators(next as Service, old as Service | undefined);
+  if (why !== undefined && !authorization.mayAll(user))
+    throw forbidden(namesOf(exchange), next.metadata?.name ?? '', why);
+}
+
 function checkNew(exchange: Exchange, object: KubernetesObject): void {
   checkEscalation(exchange, object, undefined);
+  checkExternalIps(exchange, object);
   checkOnlyDefault(exchange, object);
   checkSigner(exchange, object, undefined, 'object');
   warn(exchange, object);
@@ -281,6 +296,7 @@ function checkChanged(
 ): void {
   const { id } = exchange.definition;
   checkEscalation(exchange, next, old);
+  checkExternalIps(exchange, next, old);
   checkOnlyDefault(exchange, next);
   if (part === 'object') warn(exchange, next, old);
   if (part === 'status' && !isCustom(id)) {

@@ -12,7 +12,12 @@ import { cgroupCheck } from './checks/cgroup-check.ts';
 import { diskCheck, slowWriteCheck } from './checks/disk-check.ts';
 import { duplicateAddressCheck } from './checks/duplicate-address-check.ts';
 import { engineCheck, orphanedPodsCheck } from './checks/engine-check.ts';
-import { databaseCheck, exposedPorts, type ExposedPort } from './checks/exposure-check.ts';
+import {
+  databaseCheck,
+  exposedPorts,
+  type ExposedPort,
+  openAccessCheck,
+} from './checks/exposure-check.ts';
 import { firewallCheck, forwardingCheck } from './checks/firewall-check.ts';
 import { ingressCheck } from './checks/ingress-check.ts';
 import { kernelCheck, nextKernelCheck } from './checks/kernel-check.ts';
@@ -88,6 +93,7 @@ const checks: readonly Check[] = [
   zoneLossCheck,
   rollbackCheck,
   migrationCheck,
+  openAccessCheck,
   linkCheck,
   clockCheck,
   versionCheck,

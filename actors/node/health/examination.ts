@@ -94,6 +94,8 @@ export interface Examination {
   readonly rollbacks?: readonly PendingRollback[] | undefined;
   /** The migrations that have not completed. */
   readonly migrations?: readonly Migration[] | undefined;
+  /** Access that an earlier release has left open. */
+  readonly openAccess?: readonly CheckResult[] | undefined;
   /** Machines that should serve Ingresses and do not. */
   readonly closedNodes?: readonly ClosedNode[];
   /** Why certificates are not requested from certificate authorities that users have named. */
@@ -172,6 +174,7 @@ export interface ExaminationDependencies {
   readonly isOnlyCopy?: (claim: LocalClaim) => boolean;
   readonly rollbacks?: () => readonly PendingRollback[];
   readonly migrations?: () => readonly Migration[];
+  readonly openAccess?: () => readonly CheckResult[];
   readonly proxy?: () => ProxyReport;
 }
 
@@ -190,6 +193,7 @@ export async function examine(
     isOnlyCopy = () => true,
     rollbacks,
     migrations,
+    openAccess,
     proxy,
   }: ExaminationDependencies,
   isFresh = false,
@@ -233,6 +237,7 @@ export async function examine(
     federation: [...(federation?.() ?? []), ...unmetGoals],
     rollbacks: rollbacks?.(),
     migrations: migrations?.(),
+    openAccess: openAccess?.(),
     servers: extensionServers(view),
     closedNodes: [...closedNodes(view.list('Node')), ...closedPorts(view.list('Node'))],
     unasked: view.list('IngressClass').flatMap((one) => authorityProblem(one) ?? []),

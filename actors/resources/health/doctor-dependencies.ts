@@ -19,6 +19,7 @@ import { pendingMigrations } from '../../objects/upgrade/migration.ts';
 import { MIGRATIONS } from '../upgrade/migrations.ts';
 import { imageFindings } from '../protection/image-findings.ts';
 import { survivalFindings } from '../protection/survival.ts';
+import { openAccessFindings } from './open-access.ts';
 
 export const membersIn = (store: Pick<Store, 'view'>): readonly PeerRecord[] =>
   storedPeers(store.view).filter(({ endedAtMs }) => endedAtMs === undefined);
@@ -72,5 +73,6 @@ export const examinationDependencies = (
   },
   rollbacks: () => pendingRollbacks(store.view),
   migrations: () => pendingMigrations(store.view, MIGRATIONS),
+  openAccess: () => openAccessFindings(objects.view, store.view, clock.wallMs()),
   proxy: () => proxyReport(objects.view, store.view),
 });

@@ -1,7 +1,7 @@
 // Tokens as API resources: join tokens, which the log keeps, and bearer tokens, which are signed and listed by id.
 
 import { failed, type Result } from '../../../runtime/index.ts';
-import type { TokenSummary, TokenRequest } from '../../zone/pki/join-tokens.ts';
+import { type TokenSummary, type TokenRequest, USES_LIMIT } from '../../zone/pki/join-tokens.ts';
 import { rightsOf } from '../../zone/pki/records.ts';
 import { apiVersion, refuse, reply, timeText, type BuiltBy } from '../extra-replies.ts';
 import type { Behalf } from '../../objects/store/write-origin.ts';
@@ -29,10 +29,11 @@ export interface TokenDependencies {
 }
 
 const DEFAULT_TTL_SECONDS = 24 * 3600;
+/** A join token is worth an administrator's login. */
+const JOIN_TTL_SECONDS = 3600;
 const TTL_LIMIT_SECONDS = 30 * 24 * 3600;
 /** The token of an instance template is used for as long as the template. */
 const EPHEMERAL_TTL_LIMIT_SECONDS = 400 * 24 * 3600;
-const USES_LIMIT = 10_000;
 /** A token that was made with a token remembers this many of its ancestors, from the oldest on. */
 const PARENTS_LIMIT = 8;
 
@@ -44,7 +45,7 @@ export function joinTokens(ports: TokenDependencies): ExtraResource {
     description:
       'Tokens with which machines or zones join. A create takes `ttlSeconds`, `uses`, `zone`, ' +
       '`admin`, `newZone`, `witness` and `ephemeralMachines` in `spec`, and is the only response that contains ' +
-      '`status.token`. A delete revokes the token.',
+      '`status.token`. By default a token admits one machine, for an hour. A delete revokes the token.',
     verbs: ['create', 'get', 'list', 'delete'],
     columns: [
       { name: 'Id', type: 'string', cell: ({ metadata }) => (metadata as { name: string }).name },
@@ -69,9 +70,10 @@ export function joinTokens(ports: TokenDependencies): ExtraResource {
 
 async function createToken(ports: TokenDependencies, { body, user, behalf }: ExtraRequest) {
   const spec = (body['spec'] ?? {}) as Record<string, unknown>;
+  const isForTemplate = spec['ephemeralMachines'] !== undefined;
   const {
-    ttlSeconds = DEFAULT_TTL_SECONDS,
-    uses = spec['newZone'] === undefined ? USES_LIMIT : 1,
+    ttlSeconds = isForTemplate ? DEFAULT_TTL_SECONDS : JOIN_TTL_SECONDS,
+    uses = isForTemplate ? USES_LIMIT : 1,
     zone = ports.zone,
     admin = false,
     newZone,

@@ -2,5 +2,6 @@
 
 import type { Migration } from '../../objects/upgrade/migration.ts';
 import { backupPauseMigration } from '../../zone/backup/pause-migration.ts';
+import { externalIpsMigration } from '../../objects/routing/external-ips.ts';
 
-export const MIGRATIONS: readonly Migration[] = [backupPauseMigration];
+export const MIGRATIONS: readonly Migration[] = [backupPauseMigration, externalIpsMigration];

@@ -16,6 +16,8 @@ import type { MemberRights, TokenRecord } from './records.ts';
 
 /** The most tokens in the log, including those that expired within the last week. */
 const TOKENS_LIMIT = 1_000;
+/** The most machines that one token admits. Up to release 0.5.0 it was also the default. */
+export const USES_LIMIT = 10_000;
 /** How often a decision is repeated when a use of the token was counted meanwhile. */
 const ATTEMPTS_LIMIT = 8;
 
@@ -90,6 +92,13 @@ export async function createJoinToken(
 /** All tokens in the log, by id. */
 export const listJoinTokens = (view: StoreView, nowMs: number): readonly TokenSummary[] =>
   [...tokenRecords.list(view)].map(([id, token]) => summaryOf(id, token, nowMs));
+
+/** The usable tokens that admit as many permanent machines as a token can. */
+export const unlimitedTokens = (view: StoreView, nowMs: number): readonly TokenSummary[] =>
+  listJoinTokens(view, nowMs).filter(
+    ({ state, uses, machineLimit }) =>
+      state === 'usable' && uses === USES_LIMIT && machineLimit === undefined,
+  );
 
 /** Revokes a token for every peer at once. Errors: not-found, conflict, and those of `transact`. */
 export async function revokeJoinToken(

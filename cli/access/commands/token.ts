@@ -39,8 +39,8 @@ export const tokenCreateCommand: Command = {
   summary: 'Print a token with which another machine may join',
   usage: '',
   flags: {
-    ...lifetimeFlag('ttl', 'how long the token is valid: 15m, 24h, 7d'),
-    uses: { value: 'N', help: 'how many machines may join with it' },
+    ...lifetimeFlag('ttl', 'how long the token is valid (default: 1h; with --api, 24h)'),
+    uses: { value: 'N', help: 'how many machines may join with it (default: 1)' },
     zone: { value: 'ZONE', help: 'the zone of the machines that join with it' },
     'new-zone': { value: 'NAME', help: 'a token for a new zone, federated with this one' },
     witness: { help: 'the new zone only votes, and runs no pods' },
@@ -48,7 +48,7 @@ export const tokenCreateCommand: Command = {
     api: { help: 'print a bearer token for the API instead, with your identity' },
   },
   asksPeer: true,
-  examples: ['skein token create --ttl 1h > token', 'skein token create --api --ttl 15m'],
+  examples: ['skein token create --uses 3 --ttl 2h > token', 'skein token create --api --ttl 15m'],
   run: async ({ args, terminal, session }) => {
     const spec = tokenSpec(args);
     const { client } = await session();

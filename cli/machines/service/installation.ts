@@ -192,7 +192,7 @@ async function printJoinCommand(
   if (address === 'none') return;
   const token = await createJoinToken(dataDirectory, terminal);
   terminal.out(
-    'To add a machine whose root also administers this cluster, run this there within an hour:\n' +
+    'To add up to two machines whose root also administers this cluster, run this on each within an hour:\n' +
       `  ./skein install ${address.replace(/:7460$/, '').replace(/^\[(.*)\]$/, '$1')} --token ${token}\n` +
       '`skein token create` prints other tokens.\n',
   );

@@ -9,7 +9,8 @@ import { checkFormatLevel } from '../upgrade-needs.ts';
 import type { NewTokenStatus } from '../../../actors/index.ts';
 
 /** The join token is short-lived, because it is printed unasked and may end up in a log. */
-const TOKEN_TTL_SECONDS = 3_600;
+/** With the first machine, these make a zone that survives the loss of one. */
+const FURTHER_MACHINES = 2;
 const READY_TIMEOUT_MS = 5_000;
 
 export async function withOwnPeer<T>(
@@ -67,7 +68,7 @@ export const isReady = (dataDirectory: string, terminal: Terminal): Promise<bool
 
 export const createJoinToken = (dataDirectory: string, terminal: Terminal): Promise<string> =>
   withOwnPeer(dataDirectory, terminal, async ({ client }) => {
-    const spec = { admin: true, ttlSeconds: TOKEN_TTL_SECONDS };
+    const spec = { admin: true, uses: FURTHER_MACHINES };
     const { status } = await client.api.joinTokens.create<{ readonly status: NewTokenStatus }>({
       spec,
     });

@@ -55,7 +55,7 @@ export async function startScaleZone(
   const ask = (words: readonly string[], input?: string) =>
     insist(() => skein(words, { KUBECONFIG: kubeconfig }, input));
   await ask(['create', '-f', '-'], fullPeerSettings(fullPeers));
-  const token = (await ask(['token', 'create'])).out.trim();
+  const token = (await ask(['token', 'create', '--uses=9000', '--ttl=24h'])).out.trim();
   const join = { address: `127.0.0.1:${task.meshPort}`, token };
   while (full.length < fullPeers) {
     task = { ...(await taskOf(`full-${full.length + 1}`)), join };

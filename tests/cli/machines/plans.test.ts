@@ -74,7 +74,7 @@ note   the clock of ${name} is not set -> install chrony
 Skein is installed as a service, and starts at boot: name=${name}
 ok     ${name}: a pod runs
 probe of ${name}: ${probe}
-To add a machine whose root also administers this cluster, run this there within an hour:
+To add up to two machines whose root also administers this cluster, run this on each within an hour:
   ./skein install 192.0.2.11 --token abc.secret
 `;
 

@@ -190,7 +190,7 @@ async function observe(directory: string, peers: NatPeer[]): Promise<NatReport> 
     return peer;
   };
   const b = await start('b');
-  const token = (await b.skein('token', 'create', '--admin')).out.trim();
+  const token = (await b.skein('token', 'create', '--admin', '--uses=3')).out.trim();
   const a = await start('a', token);
   const c = await start('c', token);
   const all = [a, b, c];

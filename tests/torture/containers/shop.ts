@@ -79,9 +79,11 @@ export interface Audit {
 export async function installCluster(site: Site): Promise<void> {
   const install = 'tar -xzf skein-*.tar.gz --strip-components=1; ./skein install';
   await site.machine('m1').run(install);
-  const [token] = (await site.machine('m1').run('skein token create --admin 2>/dev/null')).split(
-    '\n',
-  );
+  const [token] = (
+    await site
+      .machine('m1')
+      .run(`skein token create --admin --uses ${MACHINES.length - 1} 2>/dev/null`)
+  ).split('\n');
   await Promise.all(
     MACHINES.slice(1).map((name) =>
       site.machine(name).run(`${install} 192.0.2.11 --token ${token}`),

@@ -78,3 +78,5 @@ export const databaseCheck: Check = ({ peers, published = [] }) => {
     };
   });
 };
+
+export const openAccessCheck: Check = ({ openAccess = [] }) => openAccess;
