@@ -37,8 +37,12 @@ export function freezingOf(args: Arguments, wasFreezing = false): Freezing {
     args,
     'max-pause',
     `${mustFreeze ? FREEZE_SECONDS : PAUSE_SECONDS}s`,
-    { allowsZero: !mustFreeze },
+    { allowsZero: true },
   );
+  if (mustFreeze && maxPauseSeconds === 0)
+    throw wrongUsage(
+      '--freeze needs a pause above 0. To turn it off in a schedule, add --freeze=false.',
+    );
   if (maxPauseSeconds > PAUSE_LIMIT_SECONDS)
     throw wrongUsage(
       `--max-pause ${args.text('max-pause')} is above the limit of ${PAUSE_LIMIT_SECONDS}s.`,

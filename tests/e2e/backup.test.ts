@@ -59,6 +59,9 @@ const areBack = (pods: readonly ApiObject[]): boolean =>
   pods.filter(isReady).length === 5 &&
   threeReady(OLD)(pods.filter(({ metadata }) => metadata?.name?.startsWith('hello')));
 
+const backupsIn = (folder: string): readonly string[] =>
+  readdirSync(folder).filter((name) => name.endsWith('.backup'));
+
 describe('a backup', function () {
   let zone: SmallZone;
   const { path: directory, remove } = temporaryDirectory();
@@ -293,15 +296,15 @@ describe('a cluster that is restored for a rehearsal', function () {
     );
     assert.equal(await ownerIn(inRehearsal), 'production');
     assert.match((await inRehearsal('backup', 'schedule')).out, /^Paused[^]*^No backup has been/m);
-    assert.equal(readdirSync(cellar).length, 1);
+    assert.equal(backupsIn(cellar).length, 1);
   });
 
   it('writes its own series once it is resumed, which the original does not use', async () => {
-    const before = readdirSync(cellar);
+    const before = backupsIn(cellar);
     await inRehearsal('patch', 'configmap', 'owner', '-p', '{"data":{"name":"rehearsal"}}');
     await inRehearsal('backup', 'schedule', '--resume');
     const own = await lastBackup(inRehearsal);
-    assert.deepEqual(readdirSync(cellar).sort(), [...before, own].sort());
+    assert.deepEqual(backupsIn(cellar).toSorted(), [...before, own].sort());
     assert.equal(await ownerIn(inRehearsal), 'rehearsal');
     await rehearsal.stop('copy');
     await production.start('live');
@@ -340,7 +343,7 @@ describe('the schedule of backups', function () {
       () => zone.skein('solo', ['backup', 'schedule']),
       ({ out }) => /^Last: skein-.*\.backup at .*, by solo\.$/m.test(out),
     );
-    const [name, ...others] = readdirSync(cellar);
+    const [name, ...others] = backupsIn(cellar);
     assert.match(name!, /^skein-\w+-\d{8}T\d{6}Z\.backup$/);
     assert.deepEqual(others, []);
     await eventually(doctor, ({ out }) => !/the backup failed/.test(out));

@@ -87,7 +87,7 @@ describe('a zone that lost its quorum permanently', function () {
     ({ path: directory, remove } = temporaryDirectory());
     ports = await somePorts(2 * NAMES.length);
     await launch('red', ['up']);
-    const token = await done('red', ['token', 'create', '--admin']);
+    const token = await done('red', ['token', 'create', '--admin', '--uses=4']);
     for (const name of ['green', 'blue'] as const) {
       await launch(name, ['join', `127.0.0.1:${ports[0]}`, '--token=-'], token);
     }

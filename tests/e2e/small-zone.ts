@@ -144,7 +144,9 @@ export function createSmallZone(
   const makeToken = async (member: string): Promise<string> => {
     if (FULL_PEERS !== undefined)
       await insist(() => ask(member, ['create', '-f', '-'], fullPeerSettings(Number(FULL_PEERS))));
-    return (await insist(() => ask(member, ['token', 'create', '--admin']))).out.trim();
+    // All peers of the zone join with this token.
+    const words = ['token', 'create', '--admin', '--uses=1000', '--ttl=24h'];
+    return (await insist(() => ask(member, words))).out.trim();
   };
 
   const start = async (

@@ -111,7 +111,7 @@ describe('a backup with volumes on containerd', function () {
     cpSync(scheduled, busy, { recursive: true });
     const [good] = readdirSync(busy);
     await insist(() =>
-      skein('backup', 'schedule', busy, '--volumes', '--keep=1', '--max-pause=0', passphrase),
+      skein('backup', 'schedule', busy, '--freeze=false', '--keep=1', '--max-pause=0', passphrase),
     );
     const status = await eventually(
       () => skein('backup', 'schedule'),

@@ -47,7 +47,7 @@ describe('a change to a spread', () => {
   it('takes the namespace to no further zone', () =>
     runOnSite({ aws: 1, office: 1, home: 1 }, async ({ skein }) => {
       await skein('spread shop --over aws,office');
-      for (const flags of ['--prefer nearest', '--adopt', '--jobs anywhere']) {
+      for (const flags of ['--prefer even', '--adopt', '--jobs anywhere']) {
         await skein(`spread shop ${flags}`);
         const zones = await skein('get placement placement -n shop -o jsonpath={.spec.zones[*]}');
         assert.equal(zones.trim(), 'aws office', flags);
