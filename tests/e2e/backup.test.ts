@@ -92,12 +92,12 @@ describe('a backup', function () {
   it('is written by any peer, names what is not in it, and opens with its passphrase', async () => {
     await insist(() => zone.skein('ada', ['apply', '-f', EXAMPLE, '-f', '-'], OTHERS));
     await untilPods(zone.at('ada'), (pods) => pods.filter(isReady).length === 5);
-    const words = ['backup', file, `--passphrase-file=${passphrase}`];
+    const words = ['backup', file, '--no-volumes', `--passphrase-file=${passphrase}`];
     const ran = await insist(() => zone.skein('bob', words));
     assert.match(ran.err, /holds cluster skein-\w+ as of .*, revision \d+/);
     assert.match(
       ran.err,
-      /Not included: images, logs, and the data of these claims: default\/data-db-0/,
+      /Not included: images, logs, and a usable copy of these claims: default\/data-db-0/,
     );
     assert.doesNotMatch(readFileSync(file, 'latin1'), /hello|PRIVATE KEY/);
   });
@@ -122,7 +122,14 @@ describe('a backup', function () {
     };
     await insist(() => zone.skein('ada', ['apply', '-f', '-'], JSON.stringify(secret)));
     const isUnderWay = bucket.ignoreNext('PUT');
-    await skeinAt('ada', 'backup', 'schedule', 's3://cellar/skein', '--secret=default/bucket');
+    await skeinAt(
+      'ada',
+      'backup',
+      'schedule',
+      's3://cellar/skein',
+      '--secret=default/bucket',
+      '--no-volumes',
+    );
     await isUnderWay;
     const first = (await eventually(
       () => maker('ada'),

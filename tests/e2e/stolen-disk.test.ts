@@ -50,7 +50,7 @@ describe('a copied data directory', function () {
 
   it('shows no Secret in clear, and only a voter’s opens them', async () => {
     await zone.start('ada');
-    const { out } = await zone.skein('ada', ['token', 'create']);
+    const { out } = await zone.skein('ada', ['token', 'create', '--uses=10']);
     for (const name of ['bob', 'cyd', 'dan']) await zone.start(name, [], out.trim());
     await eventually(
       async () => (await zone.status('ada')).voters.length,
