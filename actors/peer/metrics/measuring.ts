@@ -176,6 +176,7 @@ function exportsZoneSeries(
 function lazyStore({ disk, directory, budgetBytes }: MetricsPorts, { log, clock }: PeerPorts) {
   const opening = createSingleFlight<SeriesStore>();
   let opened: SeriesStore | undefined;
+  let isClosed = false;
   return {
     get: async (): Promise<SeriesStore> => {
       opened ??= await opening('store', () =>
@@ -187,9 +188,13 @@ function lazyStore({ disk, directory, budgetBytes }: MetricsPorts, { log, clock 
           pause: () => wait(clock, 0),
         }),
       );
+      if (isClosed) await opened.close();
       return opened;
     },
-    close: async () => opened?.close(),
+    close: async (): Promise<void> => {
+      isClosed = true;
+      await opened?.close();
+    },
   };
 }
 

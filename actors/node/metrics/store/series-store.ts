@@ -114,6 +114,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
   /** The previous head block, kept until the current head block has a row. */
   let sealed: SeriesHead | undefined;
   let diskError: string | undefined;
+  let isClosed = false;
 
   const logged = new Set<string>();
   const damaged = (file: SeriesFile, why: Error): void => {
@@ -181,9 +182,10 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
   };
 
   const write = async (record: Uint8Array): Promise<void> => {
-    if (journal.isBroken) return;
+    if (journal.isBroken || isClosed) return;
     try {
       const file = journal.file ?? (await files.openJournal(journal.number));
+      if (isClosed) return await file.close();
       journal = { ...journal, file };
       await file.write(journal.bytes, record);
       if (head.times.length % SYNC_ROWS === 0) await file.sync();
@@ -267,6 +269,7 @@ export async function openSeriesStore(options: SeriesStoreOptions): Promise<Seri
     ],
     problem: () => diskError,
     close: async () => {
+      isClosed = true;
       await journal.file?.close();
     },
   };

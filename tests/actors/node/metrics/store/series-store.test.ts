@@ -35,6 +35,14 @@ describe('the store of series', () => {
     );
   });
 
+  it('opens no journal for a scrape that ends after it was closed', async () => {
+    const { open, add, run, disk } = createStoreFixture();
+    const store = await open();
+    await run(store.close());
+    await run(add(store, START_MS, { text: 'sent 1' }));
+    assert.deepEqual(disk.paths().filter((path) => path.includes('journal')), []);
+  });
+
   it('has capacity for what this peer measures, whatever pods export', async () => {
     const { open, add, run } = createStoreFixture();
     const store = await open();
