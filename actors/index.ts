@@ -21,7 +21,7 @@ export {
   openingRemedy,
   openingsOf,
   type PortOpening,
-} from './node/health/checks/firewall-remedies.ts';
+} from './objects/routing/firewall-remedies.ts';
 export { baseChains, closedPorts, firewallKind } from './node/health/firewall-rules.ts';
 export { findEngine } from './peer/host/adapters/containers-adapters.ts';
 export { PRIVATE_ENGINE_SOCKET } from './node/containers/cri/default-sockets.ts';
@@ -250,3 +250,10 @@ export {
 } from './kinds/meta/temporary-objects.ts';
 export { podSpecOf } from './objects/federation/spread-images.ts';
 export { FIRST_LEVEL, OLDEST_LEVEL } from '../consensus/index.ts';
+export { ENFORCE_LABEL } from './admission/machine-access/default-level.ts';
+export { baselineViolations } from './admission/machine-access/default-level.ts';
+export { privilegedCommand } from './admission/machine-access/default-level.ts';
+export { concealCommand } from './kinds/pod/concealed-command.ts';
+export { shellWord } from './kinds/pod/concealed-command.ts';
+export { FILE_OWNERS } from './kinds/pod/file-owners.ts';
+export { SHARED_NETWORKS } from './kinds/core/service-annotations.ts';

@@ -14,7 +14,12 @@ import { mutateInRounds, type Complete, type Mutator } from './mutation-rounds.t
 import { bindingMatches } from './policies/bound-policy.ts';
 import { policyMutator } from './policies/mutating-policies.ts';
 import { evaluatePolicies } from './policies/validating-policies.ts';
-import { concernsSecurity, checkPodSecurity, mayBeSecured } from './pod-security/pod-security.ts';
+import {
+  concernsSecurity,
+  checkPodSecurity,
+  mayBeSecured,
+  refuseByDefault,
+} from './pod-security/pod-security.ts';
 import { webhookMutator } from './webhooks/mutating-webhooks.ts';
 import { callValidatingWebhooks } from './webhooks/validating-webhooks.ts';
 import { webhookForm } from './request-match.ts';
@@ -25,7 +30,7 @@ export const ADMISSION_TIMEOUT_MS = 34_000;
 
 export interface Admission {
   /** Whether any webhook or policy could match a write of this kind. Very cheap. */
-  readonly isNeeded: (id: KindId, namespace: string) => boolean;
+  readonly isNeeded: (id: KindId) => boolean;
   /** Whether a webhook or policy matches this request. Costs one comparison per rule. */
   readonly concerns: (request: AdmissionRequest) => boolean;
   /** The object after all mutations, with its defaults; the same object if nothing mutates it. */
@@ -40,21 +45,27 @@ export interface Admission {
 export interface AdmissionOptions extends WebhookDependencies {
   readonly view: Pick<ObjectView, 'get' | 'kinds' | 'list' | 'watch'>;
   readonly changes: ChangeRules;
+  /** False until an upgraded zone has labelled the namespaces that need more than the default level. Default: true. */
+  readonly hasDefaultLevel?: () => boolean;
 }
 
 export function createAdmissionChain(options: AdmissionOptions): Admission {
-  const { view } = options;
+  const { view, hasDefaultLevel = (): boolean => true } = options;
   const configurations = createConfigurations(view);
+
+  const defaultRefusal = (request: AdmissionRequest): Refusal | undefined => {
+    const refusal = refuseByDefault(view, request);
+    return refusal !== undefined && hasDefaultLevel() ? refusal : undefined;
+  };
 
   const isAbout = (hook: Hook, request: AdmissionRequest): boolean =>
     webhookForm(hook.webhook, request, view) !== undefined;
 
   return {
-    isNeeded: (id, namespace) =>
-      configurations() !== undefined || mayBeSecured(view, id, namespace),
+    isNeeded: (id) => configurations() !== undefined || mayBeSecured(id),
     concerns: (request) => {
       const { id } = request.served;
-      if (concernsSecurity(view, request)) return true;
+      if (concernsSecurity(view, request) || defaultRefusal(request) !== undefined) return true;
       const known = configurations();
       // Webhook and policy configurations skip admission, so that a webhook or policy that refuses everything can be
       // deleted.
@@ -79,6 +90,7 @@ export function createAdmissionChain(options: AdmissionOptions): Admission {
     validate: async (request) => {
       const { validatingPolicies = [], validatingWebhooks = [] } = configurations() ?? {};
       return (
+        defaultRefusal(request) ??
         checkPodSecurity(view, request) ??
         (await evaluatePolicies(options, validatingPolicies, request)) ??
         (await callValidatingWebhooks(options, validatingWebhooks, request))

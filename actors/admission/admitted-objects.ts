@@ -66,7 +66,7 @@ export function createAdmittedObjects(options: AdmittedObjectsOptions): Objects 
 
   const requestOf = (write: ObjectWrite, behalf: Behalf | undefined, waits: () => void) => {
     const { namespace = '', name = '' } = write.object.metadata ?? {};
-    if (!admission.isNeeded(write.kind, namespace)) return undefined;
+    if (!admission.isNeeded(write.kind)) return undefined;
     const served = view.kinds().stored(write.kind);
     const seen = seenWrite(write, view);
     if (served === undefined || seen === undefined) return undefined;

@@ -17,6 +17,8 @@ import type { CertificateObserver } from '../objects/routing/services/certificat
 import type { CallService } from '../objects/routing/services/service-client.ts';
 import { MIRRORING_DUTY } from '../zone/federation/mirroring/mirror-writer.ts';
 import type { PeerPorts } from './peer-ports.ts';
+import { hasMigrated } from '../objects/upgrade/migration.ts';
+import { machineAccessMigration } from '../admission/machine-access/access-migration.ts';
 
 interface AdmittedWritesDependencies {
   /** Writes without admission. */
@@ -49,6 +51,7 @@ export function admitWrites(
     view: plain.view,
     checkAccess: answerAccess(authorization.authorize),
     changes: changeRules,
+    hasDefaultLevel: () => hasMigrated(store.view, machineAccessMigration),
     askWebhook,
     convert,
     clock,

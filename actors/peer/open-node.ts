@@ -24,6 +24,7 @@ import { startSafeNode } from './safe-mode/safe-node.ts';
 import { openVolumes } from './storage/feature.ts';
 import { supervision } from './supervision.ts';
 import { createRemotePodStreams } from './witness.ts';
+import type { Ruleset } from '../node/routing/nftables/ruleset.ts';
 
 export interface OpenedNode extends Pick<RunningPeer, 'access' | 'streams'> {
   /** Undefined on a witness and in safe mode. */
@@ -88,7 +89,8 @@ async function openNodeParts(
   const logs = ports.pods.openLogs?.();
   const joined = joinPods(ports.pods.createDriver(addresses.loopbackRange), podNetwork);
   const { driver, images } = await shareImages(joined, ports, deps);
-  const storage = openVolumes(options, ports, deps, { driver, addresses });
+  const replicaRules = Promise.withResolvers<Ruleset | undefined>();
+  const storage = openVolumes(options, ports, deps, { driver, addresses }, replicaRules.promise);
   const devices = openDevices(options.name, ports, deps, driver);
   const { reserved, ...serviceNetwork } = await openServiceNetwork(
     ports,
@@ -96,6 +98,7 @@ async function openNodeParts(
     options.name,
     podNetwork?.hasIpv6,
   );
+  replicaRules.resolve(serviceNetwork.nftables?.rules);
   const access = openPodAccess(options.name, deps, driver);
   const { policyEvaluator } = access;
   const kubeletPort = await ports.services.openKubeletPort?.(addresses.nodeAddress);

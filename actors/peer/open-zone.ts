@@ -35,9 +35,10 @@ import { othersInZone, peerHealth } from './peer-health.ts';
 import type { PeerOptions } from './peer-options.ts';
 import type { OpenedParts } from '../resources/peer-parts.ts';
 import type { PeerPorts } from './peer-ports.ts';
-import { markAllMigrated } from '../objects/upgrade/migration.ts';
+import { markAllMigrated, hasMigrated } from '../objects/upgrade/migration.ts';
 import { MIGRATIONS } from '../resources/upgrade/migrations.ts';
 import { protocolAt } from '../objects/supported-level.ts';
+import { machineAccessMigration } from '../admission/machine-access/access-migration.ts';
 
 /** The components that the Raft log needs but that are built from its own content. They are set once they exist. */
 export interface LateParts {
@@ -97,7 +98,9 @@ export async function openZone(
   );
   const { store } = plain;
   known.isCatchingUp = plain.isCatchingUp;
-  const authorization = createAuthorization(plain.view);
+  const authorization = createAuthorization(plain.view, () =>
+    hasMigrated(store.view, machineAccessMigration),
+  );
   const extensions = createExtensionMemory(clock);
   const webhooks = createWebhookMeter();
   const onCall = (call: WebhookCall): void => {

@@ -3,6 +3,7 @@
 import type { OperationContext } from '../client/session.ts';
 import type { RevocationStatus } from '../../actors/index.ts';
 import type { Terminal } from '../shell/terminal.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 /** Deletes a user, a login or a credential. */
 export async function revoke(
@@ -19,7 +20,10 @@ export async function revoke(
 export function warnOfPendingZones(terminal: Terminal, zones: readonly string[] = []): void {
   for (const zone of zones) {
     terminal.err(
-      `Warning: zone ${zone} has not confirmed this. It applies there once the zone is reachable and has a quorum.\n`,
+      warningLine(
+        'zone-unreachable',
+        `zone ${zone} has not confirmed this. It applies there once the zone is reachable and has a quorum.`,
+      ),
     );
   }
 }

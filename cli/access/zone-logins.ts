@@ -8,6 +8,7 @@ import { asFailure, CommandFailure, refused, unlessUnavailable } from '../shell/
 import type { Terminal } from '../shell/terminal.ts';
 import { createLogin } from './invited-login.ts';
 import { invitationIn } from './sign-in-link.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 const INVITATION_TTL_SECONDS = 300;
 
@@ -56,7 +57,10 @@ async function keepLogin(session: Session, terminal: Terminal, removed: string):
     } catch (error) {
       const why = asFailure(error).message;
       terminal.err(
-        `Warning: your login belongs to zone ${removed}, and will not work in zone ${name} without it: ${why}. Get a link with \`skein user invite NAME --role admin\` on a machine there.\n`,
+        warningLine(
+          'logins-end',
+          `your login belongs to zone ${removed}, and will not work in zone ${name} without it: ${why}. Get a link with \`skein user invite NAME --role admin\` on a machine there.`,
+        ),
       );
     }
   }
@@ -81,6 +85,9 @@ export async function prepareLoginsForRemoval(
     .filter((name) => !remaining.includes(name));
   if (names.length > 0)
     terminal.err(
-      `Warning: these users were invited in zone ${removed}, and lose their access to the other zones: ${names.join(', ')}. Invite them again, and replace credentials for CI.\n`,
+      warningLine(
+        'logins-end',
+        `these users were invited in zone ${removed}, and lose their access to the other zones: ${names.join(', ')}. Invite them again, and replace credentials for CI.`,
+      ),
     );
 }

@@ -21,6 +21,7 @@ import { asFailure } from '../shell/failure.ts';
 import { relatedClusters } from './backup-choice.ts';
 import type { SaveOptions } from './claim-saving.ts';
 import type { Backup } from './opened-backup.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 const byName = (images: readonly BackedUpImage[]): readonly BackedUpImage[] => [
   ...new Map(images.map((image) => [image.name, image])).values(),
@@ -136,7 +137,10 @@ export async function loadImages(
     try {
       if (present !== undefined && present.digest !== digest && !overwrites)
         terminal.err(
-          `Warning: ${name} is another image than in the backup by now, and was left unchanged. --overwrite replaces it.\n`,
+          warningLine(
+            'image-kept',
+            `${name} is another image than in the backup by now, and was left unchanged. --overwrite replaces it.`,
+          ),
         );
       else if (!hasImage(backup, image))
         terminal.err(

@@ -30,6 +30,7 @@ import {
   type ChosenLines,
   type KnownSeries,
 } from './series-choice.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 export interface BackupCriteria {
   /** The latest time. */
@@ -276,7 +277,9 @@ export function copyWarnings(backup: Backup, claim: NamedClaim): string {
     isLeftOver === true &&
       `${holder} did not save ${what}, and has kept its copy from ${timeText(timeMs!)}.`,
   ];
-  return warnings.flatMap((text) => (text === false ? [] : `Warning: ${text}\n`)).join('');
+  return warnings
+    .flatMap((text) => (text === false ? [] : warningLine('doubtful-copy', text)))
+    .join('');
 }
 
 /** The arguments with which `skein restore` chooses the same backup and copies. */

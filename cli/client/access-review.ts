@@ -14,9 +14,12 @@ export async function isAllowed(
   return status?.allowed === true;
 }
 
+export const isAdministrator = (client: Client): Promise<boolean> =>
+  isAllowed(client, { verb: '*', group: '*', resource: '*' });
+
 /** For a command that would otherwise be refused halfway. `action` completes "Only a cluster administrator may". */
 export async function assertAdministrator(client: Client, action: string): Promise<void> {
-  if (!(await isAllowed(client, { verb: '*', group: '*', resource: '*' })))
+  if (!(await isAdministrator(client)))
     throw refused(
       `Only a cluster administrator may ${action}. For a zone other than your own, see \`skein zones allow --admin\`.`,
     );

@@ -13,6 +13,7 @@ import {
 } from './api-transport.ts';
 import { delay, SYSTEM_PORTS, type CommandPorts } from './command-ports.ts';
 import { type Api, createApi } from './api/api.ts';
+import { codedWarningLine } from '../shell/warnings.ts';
 
 export type { Request } from './api-transport.ts';
 
@@ -219,7 +220,7 @@ export function createClient(options: ClientOptions): Client {
   ): Promise<IncomingMessage> => {
     const response = await requestStream(request, signal);
     for (const message of request.isQuiet === true ? [] : warningsOf(response.headers['warning'])) {
-      if (!warned.has(message)) options.note(`Warning: ${message}`);
+      if (!warned.has(message)) options.note(codedWarningLine(message).trimEnd());
       warned.add(message);
     }
     const code = response.statusCode ?? 0;

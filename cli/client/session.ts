@@ -26,6 +26,7 @@ import {
 import { spreadWritesOnly } from './zones/zone-failover.ts';
 import { createClients, type Clients } from './session-clients.ts';
 import { entryOf, peersOfZone, type Entry } from './session-entry.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 export interface Session {
   readonly client: Client;
@@ -137,7 +138,10 @@ export async function openSession(
         login = (await enterByLogin(read, { changed: { removedZone } }, surroundings)) ?? login;
       } catch (error) {
         clients.note(
-          `Warning: the login has not learned of this change: ${asFailure(error).message}`,
+          warningLine(
+            'stale-addresses',
+            `the login has not learned of this change: ${asFailure(error).message}`,
+          ).trimEnd(),
         );
       }
     };

@@ -70,6 +70,7 @@ async function projectInCluster(
     declaredVolumes: {},
     environment: Object.fromEntries(variables),
     locate: () => name,
+    variablesAt: () => [],
     warnings: [],
   };
   return { project, objects };

@@ -18,11 +18,14 @@ import type { ProjectContext, ProjectObjects } from './deploy/project-objects.ts
 import type { Session } from '../client/session.ts';
 import { clusterTranslator } from './deploy/translation.ts';
 import { randomHex } from '../../runtime/index.ts';
+import { withService } from './run-overrides.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 /** The time that the pod of `run` has to pull its image and start. */
 const START_TIMEOUT_MS = 600_000;
 
 export interface OneOffRun extends Omit<OneOff, 'name' | 'scratchPaths'>, RunNeeds {
+  readonly environment: readonly (readonly [name: string, value: string])[];
   /** Of the pod. */
   readonly name: string | undefined;
   readonly folders: readonly RunFolder[];
@@ -34,7 +37,16 @@ export interface OneOffRun extends Omit<OneOff, 'name' | 'scratchPaths'>, RunNee
 async function runnableService(context: ProjectContext, run: OneOffRun): Promise<AppService> {
   const { objects } = context;
   const { key } = run;
-  const { project, images } = await recordedImages(objects, run.project, false);
+  // The service's Secret takes the variables, which a viewer could read in the pod.
+  const { environment } = run.project.model.services[key]!;
+  const given = withService(run.project, key, {
+    environment: { ...environment, ...Object.fromEntries(run.environment) },
+  });
+  const { project, images } = await recordedImages(
+    objects,
+    run.environment.length === 0 ? run.project : given,
+    false,
+  );
   const app = (await clusterTranslator(context, project))({ project, images });
   if (app.errors.length > 0) throw refused(app.errors.map(visible).join('\n'));
   const service = app.services.find((one) => one.key === key)!;
@@ -130,6 +142,6 @@ export async function runOneOff(
   } finally {
     await objects
       .remove(pod)
-      .catch(() => terminal.err(`Warning: failed to delete the pod ${name}.\n`));
+      .catch(() => terminal.err(warningLine('leftover-pod', `failed to delete the pod ${name}.`)));
   }
 }

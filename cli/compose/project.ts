@@ -57,6 +57,7 @@ export interface ComposeFileMount extends OtherKeys {
   readonly target?: string;
   /** Octal digits. */
   readonly mode?: string;
+  readonly uid?: string | number;
 }
 
 export interface ComposeHealthcheck extends OtherKeys {
@@ -229,6 +230,8 @@ export interface ComposeProject {
   readonly environment: Names<string>;
   /** Where a value was written, as `compose.yaml:12`. For a default value, where its closest parent was. */
   readonly locate: (path: KeyPath) => string;
-  /** Each begins with its file and line. */
+  /** The values of the variables that were substituted on the lines of this value. Any of them may be a secret. */
+  readonly variablesAt: (path: KeyPath) => readonly string[];
+  /** Each begins with its file and line, and ends with its code. */
   readonly warnings: readonly string[];
 }

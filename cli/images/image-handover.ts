@@ -5,6 +5,7 @@ import type { Client } from '../client/client.ts';
 import { isForbidden, refused, unlessMissing } from '../shell/failure.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
 import type { OperationContext } from '../client/session.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 /** Longer than the peer waits for the transfers. */
 const RESPONSE_TIMEOUT_MS = 180_000;
@@ -37,10 +38,12 @@ export async function handOverImages(
   const spec = { ...owner, ...(isForced && { timeoutSeconds: 0 }) };
   const status = await requestImageHandover(client, spec).catch((error: unknown) => {
     if (!isForced && !isForbidden(error)) throw error;
-    terminal.err('Warning: the loaded images could not be handed over.\n');
+    terminal.err(warningLine('images-left', 'the loaded images could not be handed over.'));
     return undefined;
   });
   if (status?.message === undefined) return;
   if (!isForced) throw refused(`${status.message}. --leave-data goes on without them.`);
-  terminal.err(`Warning: load or build these images again: ${status.remaining.join(', ')}.\n`);
+  terminal.err(
+    warningLine('images-left', `load or build these images again: ${status.remaining.join(', ')}.`),
+  );
 }

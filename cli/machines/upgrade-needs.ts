@@ -9,6 +9,7 @@ import { throughOutage } from '../client/waiting.ts';
 import { asFailure, refused } from '../shell/failure.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { ARCHITECTURES } from './executable/linux-node.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 /** By Kubernetes' names for them. */
 const OF_NODES: ReadonlyMap<string | undefined, string> = new Map([
@@ -70,10 +71,10 @@ export async function checkOtherZones(
     if (typeof level === 'number') refuseOldLevel(level, `Zone ${metadata.name}`);
     else
       terminal.err(
-        `Warning: the format level of zone ${metadata.name} is unknown: ${level.message}
-` +
-          `If it is below ${OLDEST_LEVEL}, \`skein doctor\` will report that its link is refused.
-`,
+        warningLine(
+          'zone-unreachable',
+          `the format level of zone ${metadata.name} is unknown: ${level.message}\nIf it is below ${OLDEST_LEVEL}, \`skein doctor\` will report that its link is refused.`,
+        ),
       );
   }
 }

@@ -24,6 +24,7 @@ import { CURRENT_ROLLOUT } from '../client/api/machine-resources.ts';
 import type { OperationContext, Session } from '../client/session.ts';
 import { rolloutText, upgradeText } from './upgrade-text.ts';
 import { throughOutage, waitFor } from '../client/waiting.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 const CHUNK_BYTES = 2 << 20;
 const DIAGNOSIS_TIMEOUT_MS = 15_000;
@@ -162,7 +163,10 @@ async function warnOfTunnels(client: Client, terminal: Terminal): Promise<void> 
   );
   if (names.size > 0)
     terminal.err(
-      `Warning: pod traffic of ${[...names].toSorted().join(', ')} needs their peers, so requests can fail while each one restarts. \`skein doctor\` says how to avoid that.\n`,
+      warningLine(
+        'interruption',
+        `pod traffic of ${[...names].toSorted().join(', ')} needs their peers, so requests can fail while each one restarts. \`skein doctor\` says how to avoid that.`,
+      ),
     );
 }
 

@@ -7,6 +7,7 @@ import { throughOutage } from '../client/waiting.ts';
 import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
 import { confirm } from '../shell/confirmation.ts';
 import { asFailure, refused, unlessUnavailable } from '../shell/failure.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 type ErasureContext = OperationContext & Pick<Session, 'inZone'>;
 type Obstacle = NonNullable<VolumeReport['status']['trashObstacle']>;
@@ -86,7 +87,9 @@ export async function warnOfErasure(
   }
   for (const { subject, reason, message } of erasures) {
     const verb = reason === 'Unknown' ? 'may not' : 'will not';
-    terminal.err(`Warning: the trash ${verb} keep the data of ${subject}: ${message}.\n`);
+    terminal.err(
+      warningLine('no-trash', `the trash ${verb} keep the data of ${subject}: ${message}.`),
+    );
   }
   return erasures.some(({ reason }) => reason === 'DiskFull');
 }

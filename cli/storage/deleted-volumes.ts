@@ -6,6 +6,7 @@ import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
 import { agoText } from '../shell/ages.ts';
 import { asFailure, isNotFound, refused } from '../shell/failure.ts';
 import type { StorageContext } from './storage-context.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 export interface TrashContext extends StorageContext {
   /** Whether only the zone of `client` is asked. */
@@ -108,7 +109,7 @@ export async function readTrash(context: TrashContext): Promise<Trash> {
 }
 
 export const unknownText = ({ unknown }: Pick<Trash, 'unknown'>): string =>
-  unknown.map((what) => `Warning: the copies are unknown in ${what}\n`).join('');
+  unknown.map((what) => warningLine('unknown-state', `the copies are unknown in ${what}`)).join('');
 
 const timeOf = (text: string | undefined): number => Date.parse(text ?? '') || 0;
 

@@ -13,6 +13,7 @@ import type { Terminal } from '../shell/terminal.ts';
 import { binaryBytesText } from '../output/amounts.ts';
 import { formatTable } from '../output/table.ts';
 import { oldDataText, pauseText } from './volume-moves.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 export type Survival = SurvivalReport['status'];
 
@@ -113,7 +114,10 @@ export function printProtection(
   );
   if (survival.isMet && survival.forNewClaims.length > 0)
     terminal.err(
-      `Warning: a new claim could not be protected:\n${gapsText(survival.forNewClaims)}`,
+      warningLine(
+        'protection-gap',
+        `a new claim could not be protected:\n${gapsText(survival.forNewClaims)}`.trimEnd(),
+      ),
     );
   for (const move of moves) terminal.err(oldDataText(move));
 }

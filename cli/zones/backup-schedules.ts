@@ -10,6 +10,7 @@ import type { Client } from '../client/client.ts';
 import type { OperationContext, Session } from '../client/session.ts';
 import { knownZones, ownZoneOf } from '../client/zones/zone-choice.ts';
 import { asFailure, refused } from '../shell/failure.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 type Spec = BackupScheduleObject['spec'];
 export type ScheduleContext = OperationContext & Pick<Session, 'inZone'>;
@@ -64,11 +65,18 @@ interface Recipient {
   readonly client: Client;
 }
 
-/** Prints why each other zone gets nothing. `origins` are the zones whose schedules may be replaced. */
+interface Offer {
+  /** The zones whose schedules may be replaced. */
+  readonly origins: readonly (string | undefined)[];
+  /** The schedule has a bucket's keys, which can delete all backups, and the user has not said to pass them on. */
+  readonly withholdsKeys: boolean;
+}
+
+/** Prints why each other zone gets nothing. */
 async function findRecipients(
   { inZone, terminal }: ScheduleContext,
   zones: readonly string[],
-  origins: readonly (string | undefined)[],
+  { origins, withholdsKeys }: Offer,
 ): Promise<readonly Recipient[]> {
   const recipients: Recipient[] = [];
   for (const zone of zones) {
@@ -76,12 +84,22 @@ async function findRecipients(
       const client = await inZone(zone);
       const present = await scheduleOf(client);
       const { origin = zone, to } = present?.spec ?? {};
-      if (present === undefined || (origin !== zone && origins.includes(origin)))
+      if (present === undefined && withholdsKeys)
+        terminal.err(
+          warningLine(
+            'zone-without-schedule',
+            `zone ${zone} shares a namespace with this one, but has no backup schedule. Backups fail while a claim is there.\nGive it one with keys of its own: skein backup schedule BUCKET --keys-from-env --zone ${zone}\nOr give it this zone's keys, which can delete all backups: skein backup schedule --share-keys`,
+          ),
+        );
+      else if (present === undefined || (origin !== zone && origins.includes(origin)))
         recipients.push({ zone, client });
       else terminal.err(`Zone ${zone} keeps its own schedule, which writes to ${to}.\n`);
     } catch (error) {
       terminal.err(
-        `Warning: zone ${zone} does not get the schedule, so nothing saves the claims that move there: ${asFailure(error).message}\nSet the schedule again once that is fixed, or set one in that zone.\n`,
+        warningLine(
+          'zone-without-schedule',
+          `zone ${zone} does not get the schedule, so nothing saves the claims that move there: ${asFailure(error).message}\nSet the schedule again once that is fixed, or set one in that zone.`,
+        ),
       );
     }
   }
@@ -114,7 +132,7 @@ async function giveTo(
 export async function scheduleBackups(
   context: ScheduleContext,
   wanted: Spec,
-  replaced: Spec | undefined,
+  { replaced, sharesKeys }: { readonly replaced: Spec | undefined; readonly sharesKeys: boolean },
 ): Promise<void> {
   const { client } = context;
   if (wanted.volumes !== true) {
@@ -122,7 +140,10 @@ export async function scheduleBackups(
     return;
   }
   const { own, partners } = await federationOf(client);
-  const recipients = await findRecipients(context, partners, [own, replaced?.origin]);
+  const recipients = await findRecipients(context, partners, {
+    origins: [own, replaced?.origin],
+    withholdsKeys: wanted.secret !== undefined && !sharesKeys,
+  });
   const spec = {
     ...wanted,
     ...(recipients.length > 0 && {
@@ -172,7 +193,7 @@ export async function extendSchedule(context: ScheduleContext): Promise<void> {
     const recipients = await findRecipients(
       context,
       partners.filter((zone) => !zones.includes(zone)),
-      [origin],
+      { origins: [origin], withholdsKeys: present.secret !== undefined },
     );
     if (recipients.length === 0) return;
     const spec = { ...present, origin, zones: [...zones, ...recipients.map(({ zone }) => zone)] };
@@ -182,12 +203,18 @@ export async function extendSchedule(context: ScheduleContext): Promise<void> {
     );
     for (const [zone, why] of failures)
       terminal.err(
-        `Warning: zone ${zone} does not learn which zones have the schedule: ${why}\nSet the schedule again once that is fixed.\n`,
+        warningLine(
+          'zone-without-schedule',
+          `zone ${zone} does not learn which zones have the schedule: ${why}\nSet the schedule again once that is fixed.`,
+        ),
       );
     await client.api.backupSchedules.create({ spec });
   } catch (error) {
     terminal.err(
-      `Warning: the backup schedule has not reached the other zones: ${asFailure(error).message}\nRepeat this command.\n`,
+      warningLine(
+        'zone-without-schedule',
+        `the backup schedule has not reached the other zones: ${asFailure(error).message}\nRepeat this command.`,
+      ),
     );
   }
 }

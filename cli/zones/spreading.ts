@@ -15,6 +15,7 @@ import {
 import { handOverImages } from '../images/image-handover.ts';
 import { ownZoneOf } from '../client/zones/zone-choice.ts';
 import { throughOutage, waitFor } from '../client/waiting.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 /** If the zones have not agreed within this time, the user is told so. */
 const AGREEMENT_TIMEOUT_MS = 10_000;
@@ -34,7 +35,7 @@ const isConflict = ({ reason }: { readonly reason: string }): boolean => reason 
 
 export interface SpreadOptions {
   readonly namespace: string;
-  /** Default: the present zones if a setting is given, and otherwise all zones. */
+  /** Default: the present zones if a setting is given, and otherwise all of today's zones. */
   readonly zones?: readonly string[] | undefined;
   readonly prefer?: string | undefined;
   /** Further fields of the Placement. The server validates them. */
@@ -210,6 +211,11 @@ export async function spreadNamespace(
   const home = presentHome ?? here;
   const others = (zones ?? known).filter((zone) => zone !== home);
   const isFederated = known.length > 1;
+  // A Placement without zones would give the namespace to whichever zone joins.
+  if (!isFederated && zones === undefined)
+    throw refused(
+      'There is only one zone. Federate another with `skein zones join`, and spread the namespace then.',
+    );
   const refusals = isFederated ? await findRefusals(api, namespace, others) : '';
   if (refusals !== '') throw refused(`Nothing was changed, because ${refusals}`);
   const isDropped = (zone: string): boolean =>
@@ -250,10 +256,7 @@ export async function spreadNamespace(
     summary: `${namespace}: ${summary}`,
     warnings,
   });
-  if (!isFederated)
-    return outcome(
-      'there is only one zone; other zones get the namespace as soon as they are federated',
-    );
+  if (!isFederated) return outcome('there is only one zone');
   const placement = await awaitAgreement(context, placed, options);
   if (placement === undefined) {
     if (!isLeaving) throw refused(`The Placement of ${namespace} was deleted meanwhile.`);
@@ -278,5 +281,5 @@ export async function spreadNamespace(
 
 export function printSpread(terminal: Terminal, { summary, warnings }: SpreadOutcome): void {
   terminal.out(`${summary}\n`);
-  for (const warning of warnings) terminal.err(`Warning: ${warning}\n`);
+  for (const warning of warnings) terminal.err(warningLine('spread-condition', warning));
 }

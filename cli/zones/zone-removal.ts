@@ -5,6 +5,7 @@ import type { OperationContext, Session } from '../client/session.ts';
 import type { Terminal } from '../shell/terminal.ts';
 import { handOverImages } from '../images/image-handover.ts';
 import { refused, unlessUnavailable } from '../shell/failure.ts';
+import { warningLine } from '../shell/warnings.ts';
 
 /** The namespaces whose primary zone it is. Releases without geo-replicated volumes have none. */
 async function namespacesWrittenIn({ client }: OperationContext, zone: string): Promise<string[]> {
@@ -42,6 +43,9 @@ export async function removeZone(
   terminal.err('If the zone returns, its pods keep running, and it needs a new token to rejoin.\n');
   if (namespaces.length > 0)
     terminal.err(
-      `Warning: ${zone} was the primary zone of ${listed}. Pods with geo-replicated volumes run in no other zone until you fail over: skein zones lost ${zone}\n`,
+      warningLine(
+        'interruption',
+        `${zone} was the primary zone of ${listed}. Pods with geo-replicated volumes run in no other zone until you fail over:\n  skein zones lost ${zone}`,
+      ),
     );
 }

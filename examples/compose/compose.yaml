@@ -1,5 +1,4 @@
 name: shop
-x-skein: { isolate: true }
 
 services:
   web:

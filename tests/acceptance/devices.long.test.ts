@@ -7,6 +7,7 @@ import { eventually } from '../until.ts';
 import { buildKubernetes, kubernetesProgram } from '../upstream/built-programs.ts';
 import { UNPACK } from './address-checks.ts';
 import { useSite } from './site-fixture.ts';
+import { ALLOW_MACHINES } from '../privileged.ts';
 
 const PLUGIN = 'sample-device-plugin';
 
@@ -53,6 +54,7 @@ describe('devices on a real machine', function () {
     await run(`${UNPACK}; ./skein install
       sed -i '/^ *\\[plugins."io.containerd.grpc.v1.cri"\\]/a enable_cdi = true' /etc/containerd/config.toml
       grep -q enable_cdi /etc/containerd/config.toml; systemctl restart containerd
+      skein ${ALLOW_MACHINES.join(' ')}
       skein apply -f - <<'EOF'\n${DAEMON_SET}\n---\n${USERS}\nEOF`);
     await untilBothAreUsed();
     await shows('skein why deployment/user', /example\.com\/resource/);
@@ -74,7 +76,8 @@ describe('devices on a real machine', function () {
 
   it('are opened by an unprivileged Compose service that lists them', async () => {
     await run(
-      `mknod /dev/loop-sample c 10 237; mkdir app; cd app; cat >compose.yaml <<'EOF'\n${COMPOSE}\nEOF\nskein deploy`,
+      `skein create namespace app; skein ${ALLOW_MACHINES.with(2, 'app').join(' ')}
+      mknod /dev/loop-sample c 10 237; mkdir app; cd app; cat >compose.yaml <<'EOF'\n${COMPOSE}\nEOF\nskein deploy`,
     );
     await shows('skein logs -n app deploy/granted', /^opened$/m);
     await shows('skein logs -n app deploy/other', /Operation not permitted/);

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import type { Machine } from './machine.ts';
 import { useSite } from './site-fixture.ts';
 import { eventually } from '../until.ts';
+import { ALLOW_MACHINES } from '../privileged.ts';
 
 const UNPACK = 'mkdir release; tar -xzf skein-*.tar.gz --strip-components=1 -C release';
 const INSTALL = 'release/skein install';
@@ -30,7 +31,8 @@ cut -d' ' -f5 /proc/self/mountinfo
 cat /proc/[0-9]*/comm 2>/dev/null | grep -vxE 'sh|cat|grep|sort|uniq' | sort | uniq -c
 systemctl list-units --all --no-legend --plain '*skein*'`;
 
-const APPLICATION = `skein apply -f - <<'EOF'
+const APPLICATION = `skein ${ALLOW_MACHINES.join(' ')}
+skein apply -f - <<'EOF'
 { apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data },
   spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 10Mi } } } }
 ---

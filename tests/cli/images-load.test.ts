@@ -30,6 +30,7 @@ import { createMemoryMeshes } from '../actors/node/images/memory-meshes.ts';
 import { valueOf } from '../actors/node/containers/driver-compliance.ts';
 import { createMemoryStore } from '../actors/objects/memory-store.ts';
 import { runAs, startApiServer, type ApiServer } from './api-server.ts';
+import { createObjects } from '../../actors/objects/store/object-store.ts';
 
 const digestOf = (text: string | Buffer): string =>
   `sha256:${createHash('sha256').update(text).digest('hex')}`;
@@ -84,7 +85,7 @@ describe('images from a file', () => {
     const work = { images: { loadedBlobs, fetchBlob, replicate } as SharedImages };
     api = await startApiServer({
       store,
-      extras: [loadedImagesResource({ store, mesh, work }, clock)],
+      extras: [loadedImagesResource({ store, mesh, work, objects: createObjects(store) }, clock)],
     });
   });
   after(async () => {

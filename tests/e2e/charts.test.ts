@@ -7,6 +7,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { eventually, until } from '../until.ts';
 import { isReady, untilPods } from './cluster.ts';
 import { startMachineZone, type MachineZone } from './machine-zone.ts';
+import { ALLOW_MACHINES } from '../privileged.ts';
 
 const HOME = '/api/v1/namespaces/default';
 
@@ -87,6 +88,7 @@ describe('a cluster for charts', function () {
   before(async function () {
     await machinesOrSkip(this);
     zone = await startMachineZone(2, undefined, ['--provider-id=hcloud://1']);
+    await skein(ALLOW_MACHINES);
     await skein(['apply', '-f', '-'], manifest(zone.machineOf('peer-2').image('node:1')));
     await untilPods(zone.at('peer-1'), (all) => all.length === 1 && all.every(isReady));
   });

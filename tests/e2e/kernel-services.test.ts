@@ -8,6 +8,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, untilPods } from './cluster.ts';
 import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { eventually } from '../until.ts';
+import { ALLOW_MACHINES } from '../privileged.ts';
 
 const run = promisify(execFile);
 
@@ -113,6 +114,7 @@ describe('Services in the kernel', function () {
     const local = '  type: NodePort\n  externalTrafficPolicy: Local';
     const balanced = '  type: LoadBalancer\n  externalTrafficPolicy: Local';
     const { address: machine } = zone.machineOf('peer-2');
+    assert.equal((await zone.skein('peer-1', ALLOW_MACHINES)).code, 0);
     await apply(
       [
         pods(image, 'near', 'peer-1', 2),

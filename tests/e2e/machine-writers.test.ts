@@ -6,6 +6,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, nodeOf, untilPods } from './cluster.ts';
 import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { createWriterBook } from './writer-journal.ts';
+import { ALLOW_MACHINES } from '../privileged.ts';
 
 /** This peer leads, and the test reaches the others through its machine, so it is never the one that fails. */
 const OBSERVER = 'peer-1';
@@ -45,6 +46,7 @@ describe('a single writer in a container', function () {
   before(async function () {
     await machinesOrSkip(this);
     zone = await startMachineZone(3);
+    assert.equal((await zone.skein(OBSERVER, ALLOW_MACHINES)).code, 0);
     await book.open(zone, OBSERVER, zone.machineOf(OBSERVER).image('busybox:1'), {
       volumes: [{ name: 'book', hostPath: { path: book.directory } }],
       affinity: {

@@ -9,6 +9,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
 import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { eventually } from '../until.ts';
+import { ALLOW_MACHINES } from '../privileged.ts';
 
 const run = promisify(execFile);
 
@@ -63,6 +64,7 @@ describe('names in a pod whose peer is killed', function () {
     // The test kernels have no WireGuard, and traffic tunnelled over the mesh stops with its peer.
     await doing(['network', 'set', '--trusted-lan', 'yes']);
     const pod = podOf(zone.machineOf('peer-1').image('node:1'), files.path);
+    await doing(ALLOW_MACHINES);
     await doing(['apply', '-f', '-'], JSON.stringify(pod));
     await untilPods(zone.at('peer-1'), (all) => all.length === 1 && all.every(isReady));
     // A peer uses the LAN once it has seen packets pass there. Responses need the LAN as well as queries.

@@ -5,6 +5,7 @@ import { machinesOrSkip } from '../containerd/machine.ts';
 import { isReady, untilPods } from './cluster.ts';
 import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { eventually } from '../until.ts';
+import { ALLOW_MACHINES } from '../privileged.ts';
 
 const manifest = (image: (name: 'busybox:1' | 'node:1' | 'web:1') => string): string => `
 apiVersion: v1
@@ -94,6 +95,7 @@ describe('containers on three machines', function () {
     await machinesOrSkip(this);
     zone = await startMachineZone(3);
     const { image } = zone.machineOf('peer-1');
+    assert.equal((await zone.skein('peer-1', ALLOW_MACHINES)).code, 0);
     const applied = await zone.skein('peer-1', ['apply', '-f', '-'], manifest(image));
     assert.equal(applied.code, 0, applied.err);
     await untilPods(zone.at('peer-1'), (all) => all.length === 4 && all.every(isReady));

@@ -15,6 +15,7 @@ import { differences, POOL_ADDRESS, printOn, recordNodes } from './node-record.t
 import { startNodePlugins, type NodePlugins } from './node-plugins.ts';
 import { ASK, NODE_PORT, pod, SERVICE, SHOP, shopOn, WEB } from './restart-workloads.ts';
 import { insist } from './small-zone.ts';
+import { ALLOW_MACHINES } from '../privileged.ts';
 
 const [FULL, LIGHT] = ['peer-1', 'peer-2'];
 const BLOCK_WIREGUARD =
@@ -257,6 +258,7 @@ describe('nodes that use every feature', function () {
     const perNode = zone.names.map(
       (node, at) => pod(image('node:1'), `web-${at}`, node, WEB) + shopOn(image('web:1'), node),
     );
+    await skein(ALLOW_MACHINES);
     await skein(['apply', '-f', '-'], SERVICE + SHOP + perNode.join(''));
     for (const name of zone.names) plugins.set(name, await startNodePlugins(zone, name));
     await untilRoutedBy('eth0');

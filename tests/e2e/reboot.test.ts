@@ -14,6 +14,7 @@ import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
 import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { CUSTOMER, notesIn, type Note } from './steady-customers.ts';
 import { eventually } from '../until.ts';
+import { ALLOW_MACHINES } from '../privileged.ts';
 
 const HOST = 'web.example.org';
 const [CLUSTER_ADDRESS, POOL, NODE_PORT] = ['10.96.0.50', '10.90.0.200', 30_080];
@@ -156,6 +157,7 @@ describe('customers of a Service on three machines', function () {
     zone = await startMachineZone(3, { hasPodNetwork: false });
     await doing('peer-1', ['network', 'set', '--trusted-lan', 'yes', '--pool', `${POOL}-${POOL}`]);
     const { image, inside } = zone.machineOf('peer-1');
+    await doing('peer-1', ALLOW_MACHINES);
     await doing('peer-1', ['apply', '-f', '-'], manifest(image('node:1'), notes.path));
     await untilReady();
     const ways = zone.names.flatMap((name) => {

@@ -11,6 +11,7 @@ import { isReady, temporaryDirectory, untilPods } from './cluster.ts';
 import { startMachineZone, type MachineZone } from './machine-zone.ts';
 import { ASK_ALL, makeResolvers } from './resolvers.ts';
 import { eventually } from '../until.ts';
+import { ALLOW_MACHINES } from '../privileged.ts';
 
 const run = promisify(execFile);
 const OUTSIDE = fileURLToPath(new URL('outside-names-process.js', import.meta.url));
@@ -95,6 +96,7 @@ describe('programs in pods', function () {
     const ports = [{ name: 'http', port: 80 }];
     const pod = (name: string, spec: object): object =>
       podOf(image('node:1'), files.path, name, spec);
+    assert.equal((await zone.skein('peer-1', ALLOW_MACHINES)).code, 0);
     await apply([
       service('flock', { clusterIP: 'None', selector: { app: 'goose' }, ports }),
       service('web', { selector: { app: 'goose' }, ports }),

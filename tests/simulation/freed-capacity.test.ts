@@ -4,6 +4,7 @@ import { equal } from 'node:assert/strict';
 import { allocationKey } from '../../actors/objects/scheduling/allocation.ts';
 import { call } from './api-client.ts';
 import { raiseStage } from './stage.ts';
+import { ALLOW_MACHINES_CALL } from '../privileged.ts';
 
 const SETS = '/apis/apps/v1/namespaces/default/replicasets';
 
@@ -42,6 +43,8 @@ describe('a pod without a grace period that its controller deletes', () => {
     const remove = (name: string): void =>
       void call(stage.cluster, peer!, { method: 'DELETE', path: `${SETS}/${name}` });
 
+    void call(stage.cluster, peer!, ALLOW_MACHINES_CALL);
+    await stage.pass(1_000);
     await stage.create(SETS, setOf('first', node));
     await stage.until('the first runs', () => statusOf('first')?.phase === 'Running', 20_000);
     await stage.create(SETS, setOf('second', node));

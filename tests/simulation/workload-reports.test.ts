@@ -6,6 +6,7 @@ import { findCondition } from '../../actors/kinds/meta/conditions.ts';
 import { symptomsOf } from '../../actors/zone/health/symptoms/symptoms.ts';
 import type { Observations } from '../../actors/zone/health/symptoms/symptom.ts';
 import { raiseScene, type Scene } from './scene.ts';
+import { ALLOW_MACHINES_CALL } from '../privileged.ts';
 
 const WITHIN_MS = 60_000;
 const labels = { app: 'web' };
@@ -152,6 +153,7 @@ describe("faults that Kubernetes' users report", () => {
   ] as const) {
     it(`the diagnoser ends the update of a ${kind} that its ${rule} blocks (56539, 106417)`, async () => {
       const scene = await raiseScene(6);
+      await scene.ask(ALLOW_MACHINES_CALL);
       await create(scene, kind, shape);
       await untilRunning(scene, 3);
       await update(scene, kind, { image: 'v2' });

@@ -1,7 +1,6 @@
 // Pod Security admission: enforces the Pod Security Standards that a namespace's labels name.
 
-import type { Namespace, Pod, PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
-import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
+import type { Namespace, Pod } from 'kubernetes-types/core/v1.d.ts';
 import { formatFieldErrors, type FieldError } from '../../kinds/rules/field-errors.ts';
 import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
 import { controllerOf } from '../../kinds/meta/meta.ts';
@@ -20,35 +19,59 @@ import {
   type Standard,
 } from './security-levels.ts';
 import { violationsOf } from './standard-rules.ts';
+import {
+  TEMPLATED_KINDS,
+  ENFORCE_LABEL,
+  BASELINE,
+  baselineViolations,
+  enforcedLevel,
+  podIn,
+  privilegedCommand,
+} from '../machine-access/default-level.ts';
+import { isMirror } from '../../kinds/pod/mirror-pod.ts';
 
 /** The maximum number of existing pods to check when a namespace becomes stricter. */
 const PODS_LIMIT = 1_000;
 
 type View = Pick<ObjectView, 'get' | 'list'>;
 
-/** The kinds with a pod template. Violations in a template cause warnings, not refusals. */
-const TEMPLATED_KINDS: ReadonlySet<KindId> = new Set([
-  'CronJob',
-  'DaemonSet',
-  'Deployment',
-  'Job',
-  'PodTemplate',
-  'ReplicaSet',
-  'ReplicationController',
-  'StatefulSet',
-]);
+const hasPod = (id: KindId): boolean => id === 'Pod' || TEMPLATED_KINDS.some((kind) => kind === id);
 
 /** Subresources of pods that change no container. */
 const HARMLESS: ReadonlySet<string> = new Set(
   'attach binding eviction exec log portforward proxy status'.split(' '),
 );
 
-/** Whether the namespace's Pod Security labels may apply to objects of this kind. */
-export function mayBeSecured(view: Pick<View, 'get'>, id: KindId, namespace: string): boolean {
-  if (id === 'Namespace') return true;
-  if (id !== 'Pod' && !TEMPLATED_KINDS.has(id)) return false;
-  return hasStandards(view.get('Namespace', '', namespace)?.metadata.labels);
+/** Whether Pod Security may apply to objects of this kind. */
+export const mayBeSecured = (id: KindId): boolean => id === 'Namespace' || hasPod(id);
+
+/**
+ * What the level of an unlabelled namespace refuses. Unlike a label, it refuses a workload too, so that a chart fails
+ * when it is applied. An update that asks for nothing new passes.
+ */
+export function refuseByDefault(
+  view: Pick<View, 'get'>,
+  request: AdmissionRequest,
+): Refusal | undefined {
+  const { served, subresource, operation, object, old, namespace, user } = request;
+  const isMeant = served.id === 'Pod' ? !HARMLESS.has(subresource) : subresource === '';
+  if (!hasPod(served.id) || !isMeant || !['CREATE', 'UPDATE'].includes(operation)) return undefined;
+  const home = view.get('Namespace', '', namespace);
+  if (home?.metadata.labels?.[ENFORCE_LABEL] !== undefined) return undefined;
+  if (enforcedLevel(home) === 'privileged') return undefined;
+  // The machine's own root has started a static pod, of which this is only the picture.
+  if (user.groups.includes('system:nodes') && isMirror(object as Pod)) return undefined;
+  if (old !== undefined && isSamePod(served.id, object!, old)) return undefined;
+  const violations = baselineViolations(object!);
+  if (violations.length === 0) return undefined;
+  return forbidden(
+    request,
+    `violates PodSecurity "${standardText(BASELINE)}": ${formatViolations(violations)}. A cluster administrator can let the pods of this namespace control their machines: ${privilegedCommand(namespace)}`,
+  );
 }
+
+const isSamePod = (id: KindId, next: KubernetesObject, old: KubernetesObject): boolean =>
+  id === 'Pod' ? !isNewImage(next as Pod, old as Pod) : sameValue(podIn(next), podIn(old));
 
 export function concernsSecurity(view: Pick<View, 'get'>, request: AdmissionRequest): boolean {
   const { served, subresource, operation, object, old, namespace } = request;
@@ -58,22 +81,9 @@ export function concernsSecurity(view: Pick<View, 'get'>, request: AdmissionRequ
     return subresource === '' && labels.some((one) => hasStandards(one));
   }
   const isMeant = served.id === 'Pod' ? !HARMLESS.has(subresource) : subresource === '';
-  if (!isMeant || !mayBeSecured(view, served.id, namespace)) return false;
+  if (!isMeant || !hasPod(served.id)) return false;
   const { standards, errors } = standardsOf(view.get('Namespace', '', namespace)?.metadata.labels);
   return errors.length > 0 || !isOpen(standards);
-}
-
-interface Templated {
-  readonly template?: PodTemplateSpec;
-  readonly spec?: {
-    readonly template?: PodTemplateSpec;
-    readonly jobTemplate?: { readonly spec?: { readonly template?: PodTemplateSpec } };
-  };
-}
-
-function podIn(object: KubernetesObject): { metadata?: ObjectMeta; spec?: PodSpec } {
-  const { template, spec } = object as Templated;
-  return template ?? spec?.template ?? spec?.jobTemplate?.spec?.template ?? object;
 }
 
 /** Formats violations, for example as `host namespaces (hostPID=true), privileged (...)`. */

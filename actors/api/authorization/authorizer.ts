@@ -22,6 +22,8 @@ import {
 } from '../../objects/federation/zone-administrators.ts';
 import { TRASH_SETTINGS } from '../../objects/storage/trash-settings.ts';
 import { DELETED_VOLUMES, VOLUME_UNDELETIONS } from '../../objects/storage/volume-trash.ts';
+import { createMachineGuard, type MachineGuard } from './machine-guard.ts';
+import { isGuardedWrite } from '../../admission/machine-access/trusted-writers.ts';
 
 const MASTERS = 'system:masters';
 
@@ -86,6 +88,7 @@ export interface Authorization {
   /** All rules of the user in this namespace, including cluster-wide ones. */
   readonly rulesOf: (user: User, namespace: string) => readonly PolicyRule[];
   readonly roleRules: RbacIndex['rulesOf'];
+  readonly machines: MachineGuard;
 }
 
 const byRoles = (index: RbacIndex, user: User, asked: Attributes): Decision => {
@@ -128,10 +131,21 @@ function withZoneAdministrators(
   };
 }
 
+/** `guardsMachines` is false until an upgraded zone has recorded who writes in its privileged namespaces. */
 export function createAuthorization(
   view: Pick<ObjectView, 'get' | 'list' | 'watch' | 'podsOnNode' | 'kinds'>,
+  guardsMachines = (): boolean => true,
 ): Authorization {
   const index = withInvitedUsers(withZoneAdministrators(createRbacIndex(view), view));
+  const machines = createMachineGuard(view, index.rulesOf);
+  const refuseForMachines = (user: User, asked: Attributes): Decision | undefined => {
+    if (asked.type !== 'resource' || !isGuardedWrite(asked.verb, asked.resource, asked.subresource))
+      return undefined;
+    const reason = machines.refuseWriter(user, asked.namespace);
+    if (reason === undefined || !guardsMachines() || byRoles(index, user, EVERYTHING).allowed)
+      return undefined;
+    return { allowed: false, reason };
+  };
   const authorize: Authorizer = (user, asked) => {
     const isHealth = asked.type === 'path' && asked.verb === 'get' && HEALTH.test(asked.path);
     if (isHealth || isMaster(user)) return { allowed: true, reason: '' };
@@ -144,7 +158,7 @@ export function createAuthorization(
       return whole.allowed ? whole : { allowed: false, reason: ADMINISTRATORS_ONLY };
     }
     const decided = byRoles(index, user, asked);
-    return decided.allowed ? decided : (asNode ?? decided);
+    return decided.allowed ? (refuseForMachines(user, asked) ?? decided) : (asNode ?? decided);
   };
   return {
     authorize,
@@ -157,5 +171,6 @@ export function createAuthorization(
             ...remoteRoleRules(index, user, namespace),
           ],
     roleRules: index.rulesOf,
+    machines,
   };
 }

@@ -89,8 +89,8 @@ function requestOf(exchange: Exchange, asked: Asked): AdmissionRequest {
 }
 
 /** Whether any webhook or policy could match writes of this kind. */
-export const mayNeedAdmission = ({ gateway, definition, route }: Exchange): boolean =>
-  gateway.admission.isNeeded(definition.id, route.namespace);
+export const mayNeedAdmission = ({ gateway, definition }: Exchange): boolean =>
+  gateway.admission.isNeeded(definition.id);
 
 /** Whether a webhook or a policy matches this write. */
 export const needsAdmission = (exchange: Exchange, asked: Asked): boolean =>

@@ -1,7 +1,7 @@
 // Validates a request body by the rules of its kind, and reports errors as Kubernetes does.
 
 import type { StatefulSet } from 'kubernetes-types/apps/v1.d.ts';
-import type { Namespace, PersistentVolumeClaim, Pod, Service } from 'kubernetes-types/core/v1.d.ts';
+import type { Namespace, PersistentVolumeClaim, Pod } from 'kubernetes-types/core/v1.d.ts';
 import type { ManagedFieldsEntry } from 'kubernetes-types/meta/v1.d.ts';
 import { isObject, randomUuid } from '../../../runtime/index.ts';
 import { prepareMutated } from '../../admission/changed-object.ts';
@@ -38,8 +38,9 @@ import { movedClassWarnings } from '../../kinds/core/previous-classes.ts';
 import { droppedImageWarnings } from '../../objects/images/zone-images.ts';
 import { protectionWarnings } from './protection-warnings.ts';
 import { ruleWarnings } from './rule-warnings.ts';
-import { externalIpsMigration, whyOnlyAdministrators } from '../../objects/routing/external-ips.ts';
-import { hasMigrated } from '../../objects/upgrade/migration.ts';
+import { checkAdministratorFields, lockedOutWarnings } from './administrator-fields.ts';
+import { closedPortWarnings } from '../../objects/routing/firewall-defaults.ts';
+import { withNamedZones } from '../../objects/federation/named-zones.ts';
 
 /** The part of an object that a write may change. */
 export type Part = 'object' | 'finalize' | StatusSubresource | PartName;
@@ -140,6 +141,8 @@ export function prepareNew(exchange: Exchange, body: JsonObject): KubernetesObje
   );
   if (exchange.isDraft === true) return object;
   checkNew(exchange, object);
+  if (definition.id === 'Placement')
+    return withNamedZones(object as Stored<'Placement'>, gateway.store.view);
   if (definition.id === 'Pod') return withEmptyOverhead(object as Pod, body);
   return definition.id === 'Ingress'
     ? withDefaultClass(object as ObjectTypes['Ingress'], gateway.objects.view)
@@ -161,21 +164,9 @@ function checkOnlyDefault(exchange: Exchange, next: KubernetesObject): void {
   throw forbidden(namesOf(exchange), name, why);
 }
 
-function checkExternalIps(
-  exchange: Exchange,
-  next: KubernetesObject,
-  old?: KubernetesObject,
-): void {
-  const { definition, authorization, user, gateway } = exchange;
-  if (definition.id !== 'Service' || !hasMigrated(gateway.store.view, externalIpsMigration)) return;
-  const why = whyOnlyAdministrators(next as Service, old as Service | undefined);
-  if (why !== undefined && !authorization.mayAll(user))
-    throw forbidden(namesOf(exchange), next.metadata?.name ?? '', why);
-}
-
 function checkNew(exchange: Exchange, object: KubernetesObject): void {
   checkEscalation(exchange, object, undefined);
-  checkExternalIps(exchange, object);
+  checkAdministratorFields(exchange, object);
   checkOnlyDefault(exchange, object);
   checkSigner(exchange, object, undefined, 'object');
   warn(exchange, object);
@@ -233,6 +224,9 @@ function warn(exchange: Exchange, object: KubernetesObject, old?: KubernetesObje
       exchange,
       protectionWarnings(gateway.objects.view, gateway.store.view, kind, object, old),
     );
+  addWarnings(exchange, lockedOutWarnings(exchange, object, old));
+  if (kind === 'Service')
+    addWarnings(exchange, closedPortWarnings(gateway.objects.view, object as Stored<'Service'>));
   if (kind === 'Placement' && !isSame)
     addWarnings(
       exchange,
@@ -270,7 +264,10 @@ export function prepareChanged(
   if (part === 'finalize') return finalized(body, old);
   const { definition, gateway, route } = exchange;
   const whole = withAutoscaledReplicas(gateway.objects.view, definition.id, body, old);
-  const [plain, managedFields] = withoutManagers(whole);
+  const isPlacement = definition.id === 'Placement' && part === 'object';
+  const [plain, managedFields] = withoutManagers(
+    isPlacement ? withNamedZones(whole, gateway.store.view) : whole,
+  );
   const prepared = prepareUpdateOf<KindId>(
     definition.stored,
     old,
@@ -296,7 +293,7 @@ function checkChanged(
 ): void {
   const { id } = exchange.definition;
   checkEscalation(exchange, next, old);
-  checkExternalIps(exchange, next, old);
+  checkAdministratorFields(exchange, next, old);
   checkOnlyDefault(exchange, next);
   if (part === 'object') warn(exchange, next, old);
   if (part === 'status' && !isCustom(id)) {

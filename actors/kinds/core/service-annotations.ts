@@ -119,3 +119,11 @@ export function annotationWarnings(service: Readonly<Service>): readonly string[
   }
   return found;
 }
+
+/** Networks, separated by commas. The Service's short names resolve in each namespace that has a Service on one of them. */
+export const SHARED_NETWORKS = 'skein.dev/shared-networks';
+
+const SHARED_NETWORKS_LIMIT = 16;
+
+export const sharedNetworksIn = ({ metadata }: Readonly<Service>): readonly string[] =>
+  metadata?.annotations?.[SHARED_NETWORKS]?.split(',', SHARED_NETWORKS_LIMIT) ?? [];

@@ -21,3 +21,14 @@ export function writtenVolumes({ volumes = [], containers }: PodSpec): readonly 
         (nfs ? `${nfs.server}:${nfs.path}` : []),
     );
 }
+
+/** The lines of a Compose file that let `from` connect to `to`; undefined unless a project's isolation separates them. */
+export function isolationRemedy(from: Readonly<Pod>, to: Readonly<Pod>): string | undefined {
+  const [source, target] = [from, to].map((pod) => pod.metadata?.labels?.[COMPOSE_PROJECT_LABEL]);
+  if (source === undefined && target === undefined) return undefined;
+  if (source === undefined || target === undefined)
+    return `Project ${source ?? target} is isolated. To open it to all pods, add \`x-skein: { isolate: false }\` to its file, and deploy it`;
+  if (source === target && from.metadata?.namespace === to.metadata?.namespace)
+    return 'Give both services a common entry under `networks`, and deploy the project';
+  return `Projects are isolated. To connect ${source} and ${target}, add \`networks: { shared: { external: true } }\` to both files and \`networks: [default, shared]\` to both services, and deploy them`;
+}

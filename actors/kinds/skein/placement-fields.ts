@@ -50,7 +50,7 @@ function validateZones(path: string, zones: readonly string[]): readonly FieldEr
 }
 
 const FIELDS = {
-  /** The zones that have the namespace; absent or empty: all. */
+  /** The zones that have the namespace; absent or empty: all of today's, which the API fills in. */
   zones: field<string[]>({ type: 'string[]', validate: validateZones }),
   /** Where the next replica goes: where it costs least, where fewest run, or to the first listed zone with capacity. */
   prefer: choice(['cheapest', 'even', 'order'], { default: 'cheapest' }),

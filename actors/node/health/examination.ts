@@ -1,6 +1,6 @@
 // Gathers the data for `skein doctor`: asks every member for its report, many at a time and with a timeout.
 
-import type { Migration } from '../../objects/upgrade/migration.ts';
+import { type Migration, hasMigrated } from '../../objects/upgrade/migration.ts';
 import type { BackupProblem } from '../../objects/health/backup-problem.ts';
 import type { CheckResult } from '../../objects/health/finding.ts';
 import { VOLUME_PACKAGES } from '../../objects/storage/volume-packages.ts';
@@ -18,7 +18,7 @@ import { closedNodes, closedPorts } from '../../objects/ingress/ingress-readines
 import type { ClosedNode } from '../../objects/ingress/ingress-readiness.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { holdersOf, isCutOff, isForManyNodes } from '../../objects/storage/volume-holders.ts';
-import type { StoreStatus } from '../../../consensus/index.ts';
+import type { StoreStatus, StoreView } from '../../../consensus/index.ts';
 import { AWAITING_FENCE, FENCE_UNKNOWN } from '../../kinds/pod/single-writer.ts';
 import {
   degradedClaims,
@@ -31,11 +31,13 @@ import type {
   UnfitNode,
 } from '../../objects/storage/replicated-volumes.ts';
 import { localClaims, type LocalClaim } from '../../objects/storage/lost-claims.ts';
-import { publishedPorts, type PublishedPort } from './published-ports.ts';
+import { publishedPorts, type ExaminedPort } from './published-ports.ts';
 import { doctorProtocol, type DoctorMessage } from './doctor-actor.ts';
 import { extensionServers, type ExtensionServer } from './extension-servers.ts';
 import { readPeerReport, type PeerReport } from './peer-report.ts';
 import { sandboxFailures, type SandboxFailure } from './sandbox-failures.ts';
+import { firewallMigration } from './firewall-exceptions.ts';
+import { networkOf } from '../../objects/routing/zone-network.ts';
 
 /** The annotation of a Node that names its peer. */
 const PEER_ID = 'skein.dev/peer-id';
@@ -115,10 +117,11 @@ export interface Examination {
   readonly unreached?: readonly { readonly receiver: string; readonly why: string }[];
   /** The machines that cannot hold volume replicas, and what they lack, if any claim requests replication. */
   readonly unfit?: readonly UnfitNode[];
+  readonly trustsLan?: boolean | undefined;
   readonly replicaPairs?: readonly ReplicaPair[];
   /** Claims with their data on one node, and whether that node is still a member of the zone. */
   readonly localClaims?: readonly (LocalClaim & { readonly isMember: boolean })[];
-  readonly published?: readonly PublishedPort[];
+  readonly published?: readonly ExaminedPort[];
   readonly sandboxFailures?: readonly SandboxFailure[];
   readonly nodes?: readonly Stored<'Node'>[];
   /** By node name, such as `containerd://1.7.24`. */
@@ -163,7 +166,8 @@ export interface ExaminationDependencies {
   readonly system: Pick<ActorSystem, 'ask' | 'ref'>;
   readonly mesh: Pick<Mesh, 'self' | 'members' | 'member'>;
   readonly clock: Clock;
-  readonly view: Pick<ObjectView, 'list' | 'listContaining'>;
+  readonly view: Pick<ObjectView, 'get' | 'list' | 'listContaining'>;
+  readonly records?: Pick<StoreView, 'get'>;
   readonly register?: RaftMembership;
   readonly backup?: () => BackupProblem | undefined;
   readonly losses?: () => readonly FailoverShortfall[];
@@ -194,6 +198,7 @@ export async function examine(
     rollbacks,
     migrations,
     openAccess,
+    records,
     proxy,
   }: ExaminationDependencies,
   isFresh = false,
@@ -248,6 +253,7 @@ export async function examine(
     lonely: degradedClaims(view),
     unfit: unfitForReplicas(view),
     replicaPairs: replicaPairs(view),
+    trustsLan: records && networkOf(records).trustsLan,
     unreached: unreached(view),
     localClaims: localClaims(view.list('PersistentVolume'))
       .filter(isOnlyCopy)
@@ -255,7 +261,10 @@ export async function examine(
         ...one,
         isMember: register === undefined || names.has(one.node),
       })),
-    published: publishedPorts(view),
+    published: publishedPorts(
+      view,
+      records !== undefined && hasMigrated(records, firewallMigration),
+    ),
     nodes: view.list('Node'),
     sandboxFailures: sandboxFailures(view),
     engineVersions: new Map(

@@ -2,11 +2,20 @@
 
 import type { ObjectView } from '../../objects/objects.ts';
 import { podClaims } from '../../objects/routing/port-claims.ts';
+import type { Stored } from '../../kinds/kinds.ts';
+import {
+  familiesOf,
+  defaultAccess,
+  type DefaultAccess,
+  exceptionFor,
+} from '../../objects/routing/firewall-defaults.ts';
+import { grantedTo } from '../../objects/access/namespace-grants.ts';
 
 /** A port of a Service or pod at an address outside the cluster network. */
 export interface PublishedPort {
   /** Such as `Service shop/db`. */
   readonly owner: string;
+  readonly namespace: string;
   readonly protocol: string;
   readonly port: number;
   /** The ports behind it, by which a database is recognised at any node port. */
@@ -40,8 +49,12 @@ const PORTS_LIMIT = 200;
 export const databaseOf = ({ port, behind }: PublishedPort): string | undefined =>
   [port, ...behind].map((one) => DATABASES.get(one)).find((name) => name !== undefined);
 
-export function publishedPorts(view: Pick<ObjectView, 'list'>): readonly PublishedPort[] {
-  const ofServices = view.list('Service').flatMap(({ metadata, spec = {}, status }) => {
+export function portsPublishedBy(
+  services: readonly Stored<'Service'>[],
+  pods: readonly Stored<'Pod'>[],
+): readonly PublishedPort[] {
+  const ofServices = services.flatMap((service) => {
+    const { metadata, spec = {}, status } = service;
     const hasExternalIPs = (spec.externalIPs ?? []).length > 0;
     const hasAddress = hasExternalIPs || (status?.loadBalancer?.ingress ?? []).length > 0;
     return (spec.ports ?? []).flatMap(
@@ -49,9 +62,10 @@ export function publishedPorts(view: Pick<ObjectView, 'list'>): readonly Publish
         if (!hasAddress && !nodePort) return [];
         const common = {
           owner: `Service ${metadata.namespace}/${metadata.name}`,
+          namespace: metadata.namespace,
           protocol,
           behind: typeof targetPort === 'number' ? [port, targetPort] : [port],
-          families: (spec.ipFamilies ?? ['IPv4']).map((one) => (one === 'IPv6' ? 'ip6' : 'ip')),
+          families: familiesOf(service),
         };
         const hasSourceRanges = !hasExternalIPs && (spec.loadBalancerSourceRanges ?? []).length > 0;
         return [
@@ -61,13 +75,14 @@ export function publishedPorts(view: Pick<ObjectView, 'list'>): readonly Publish
       },
     );
   });
-  const ofPods = view.list('Pod').flatMap((pod) => {
+  const ofPods = pods.flatMap((pod) => {
     // The firewall treats a pod in the host network like any other process.
     if (pod.spec?.hostNetwork === true) return [];
     return podClaims(pod)
       .filter(({ address = '' }) => !/^(127\.|::1$)/.test(address))
       .map(({ claimant, protocol, port, node }): PublishedPort => ({
         owner: claimant,
+        namespace: pod.metadata.namespace,
         protocol,
         port,
         node,
@@ -80,9 +95,31 @@ export function publishedPorts(view: Pick<ObjectView, 'list'>): readonly Publish
         hasSourceRanges: false,
       }));
   });
-  const all = [...ofServices, ...ofPods];
+  return [...ofServices, ...ofPods];
+}
+
+export interface ExaminedPort extends PublishedPort {
+  /** By node, what the default of its firewall does to the port. Nodes that leave it open are absent. */
+  readonly byDefault: ReadonlyMap<string, DefaultAccess>;
+}
+
+/** `honoursDefaults` is false until an upgraded zone has recorded its exceptions. */
+export function publishedPorts(
+  view: Pick<ObjectView, 'get' | 'list'>,
+  honoursDefaults: boolean,
+): readonly ExaminedPort[] {
+  const all = portsPublishedBy(view.list('Service'), view.list('Pod'));
+  const nodes = honoursDefaults ? view.list('Node') : [];
   return [
     ...all.filter((one) => databaseOf(one) !== undefined),
     ...all.filter((one) => databaseOf(one) === undefined),
-  ].slice(0, PORTS_LIMIT);
+  ]
+    .slice(0, PORTS_LIMIT)
+    .map((one) => {
+      const exceptions = grantedTo(view.get('Namespace', '', one.namespace), 'firewall-exceptions');
+      const accesses = (exceptions.includes(exceptionFor(one)) ? [] : nodes)
+        .map((node) => [node.metadata.name, defaultAccess(node, one)] as const)
+        .filter(([, access]) => access !== 'open');
+      return { ...one, byDefault: new Map(accesses) };
+    });
 }

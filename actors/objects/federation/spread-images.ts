@@ -18,6 +18,7 @@ import {
   loadedImages,
   loadedImageSchema,
   type LoadedImage,
+  isOrphaned,
 } from '../images/loaded-images.ts';
 import type { ObjectView } from '../objects.ts';
 import { charterOf, spreadOf } from './charter.ts';
@@ -106,13 +107,14 @@ export function reportedRegistries(
 
 /** The images that were loaded in this zone and that the namespace uses. */
 export function reportedImages(
-  view: Pick<ObjectView, 'list'>,
+  view: Pick<ObjectView, 'get' | 'list'>,
   records: Records,
   namespace: string,
 ): readonly LoadedImage[] {
   const used = imagesOf(podSpecs(view, namespace))
     .flatMap((image) => loadedImage(records, image) ?? [])
     .filter(({ name, isPrivate }) => isPrivate !== true || namespaceOfImage(name) === namespace)
+    .filter((image) => !isOrphaned(view, image))
     .map(({ digest, blobs, name }) => ({ digest, blobs, name }));
   return [...new Map(used.map((image) => [image.name, image])).values()]
     .slice(0, IMAGES_LIMIT)
@@ -179,9 +181,11 @@ export function isImageUsableIn(
   namespace: string,
   image: string,
 ): boolean {
-  if ((namespaceOfImage(image) ?? namespace) === namespace) return true;
-  const found =
-    loadedImage(records, image) ?? imageAmong(spreadImagesOf(view, records, namespace), image);
+  if (namespaceOfImage(image) === undefined) return true;
+  const loaded = loadedImage(records, image);
+  if (namespaceOfImage(image) === namespace)
+    return loaded === undefined || !isOrphaned(view, loaded);
+  const found = loaded ?? imageAmong(spreadImagesOf(view, records, namespace), image);
   return found !== undefined && found.isPrivate !== true;
 }
 

@@ -6,6 +6,10 @@ import { fullImageName, parseImageReference } from '../../kinds/values/image-ref
 import { namespaceOfImage } from '../../kinds/values/namespace-image.ts';
 import type { RecordRule } from '../store/proposed-writes.ts';
 import { isDigest } from './engine-content.ts';
+import type { ObjectView } from '../objects.ts';
+import { uidOfNamespace } from '../namespace-uid.ts';
+import type { Migration } from '../upgrade/migration.ts';
+import { storedObjects } from '../upgrade/stored-objects.ts';
 
 export const LOADED_PREFIX = '/skein/images/loaded/';
 /** The API resource through which users load images. */
@@ -30,6 +34,8 @@ export const loadedImageSchema = z.object({
 const recordSchema = loadedImageSchema.extend({
   /** It was loaded through its namespace, and the pods of other namespaces may not use it. */
   isPrivate: z.literal(true).exactOptional(),
+  /** The namespace of a private image. Absent if that did not exist yet. */
+  namespaceUid: z.string().exactOptional(),
 });
 
 export interface LoadedImage extends Readonly<z.infer<typeof recordSchema>> {
@@ -86,5 +92,36 @@ export const loadedImagesRule: RecordRule = {
     return record === undefined || (record.isPrivate === true) !== isOfNamespace
       ? 'the value is not a valid image record'
       : undefined;
+  },
+};
+
+type Namespaces = Pick<ObjectView, 'get'>;
+
+/** The fields of an image that is loaded through its namespace. */
+export function privateTo(
+  view: Namespaces,
+  image: string,
+): Pick<LoadedImage, 'isPrivate' | 'namespaceUid'> {
+  const namespaceUid = uidOfNamespace(view, namespaceOfImage(image) ?? '');
+  return { isPrivate: true, ...(namespaceUid !== '' && { namespaceUid }) };
+}
+
+/** Whether the image belonged to a namespace that was deleted. A later one of that name does not get it. */
+export const isOrphaned = (view: Namespaces, { name, namespaceUid }: LoadedImage): boolean =>
+  namespaceUid !== undefined && namespaceUid !== uidOfNamespace(view, namespaceOfImage(name) ?? '');
+
+export const imageOwnersMigration: Migration = {
+  name: 'image-owners',
+  description: 'The private images of a namespace do not pass to a later namespace of its name.',
+  plan: (view) => {
+    const uids = new Map(
+      storedObjects(view, 'Namespace').map(({ metadata }) => [metadata.name, metadata.uid]),
+    );
+    return loadedImages(view)
+      .filter(({ isPrivate, namespaceUid }) => isPrivate && namespaceUid === undefined)
+      .map(({ name, ...image }) => {
+        const namespaceUid = uids.get(namespaceOfImage(name) ?? '') ?? 'deleted';
+        return loadedImageRecords.at(name).put({ ...image, namespaceUid });
+      });
   },
 };

@@ -1,11 +1,8 @@
 // Who may set `externalIPs`. A Service with such an address gets the traffic that any pod sends there. Pure.
 
 import type { Service } from 'kubernetes-types/core/v1.d.ts';
-import { prefixEnd } from '../../../consensus/index.ts';
-import { readOrigin } from '../federation/mirror-origins.ts';
-import { encodeObject, parseObject } from '../store/object-codec.ts';
-import { storePrefix } from '../store/object-keys.ts';
 import type { Migration } from '../upgrade/migration.ts';
+import { convertObjects } from '../upgrade/stored-objects.ts';
 
 /** On a Service whose addresses any editor may have set. An administrator removes it to confirm them. */
 export const UNCONFIRMED_IPS = 'skein.dev/unconfirmed-external-ips';
@@ -43,16 +40,11 @@ export const externalIpsMigration: Migration = {
     'Only cluster administrators may set externalIPs, and `skein doctor` lists the Services that have some.',
   offUntilThen:
     "any editor may still capture other projects' traffic with the externalIPs of a Service",
-  plan: (view) => {
-    const prefix = storePrefix('Service');
-    return view.range(prefix, prefixEnd(prefix)).kvs.flatMap((kv) => {
-      const service = parseObject(kv) as Service;
+  plan: (view) =>
+    convertObjects(view, 'Service', (service, isMirror) => {
       // The home zone marks the Services of a spread namespace.
-      const isMirrored = readOrigin(view, kv.key) !== undefined;
-      if (isMirrored || !hasExternalIps(service) || hasUnconfirmedIps(service)) return [];
-      const annotations = { ...service.metadata?.annotations, [UNCONFIRMED_IPS]: 'true' };
-      const marked = { ...service, metadata: { ...service.metadata, annotations } };
-      return { type: 'put', key: kv.key, value: encodeObject('Service', marked) } as const;
-    });
-  },
+      if (isMirror || !hasExternalIps(service)) return service;
+      const annotations = { ...service.metadata.annotations, [UNCONFIRMED_IPS]: 'true' };
+      return { ...service, metadata: { ...service.metadata, annotations } };
+    }),
 };

@@ -1,10 +1,10 @@
-// Finds the explicit deny rules of a host firewall that apply to Services, and the exceptions before them. Pure.
+// Finds the rules of a host firewall that apply to Services: explicit denials, and the openings of a default denial. Pure.
 //
 // DNAT comes before the firewall, which therefore never sees a Service's port. So Skein's table repeats these rules,
 // and matches them against the address and port that the client asked for.
 
 import { isInPool } from './address-pool.ts';
-import { JUMPS_LIMIT, PROTOCOLS } from './host-firewall.ts';
+import { JUMPS_LIMIT, PROTOCOLS, deniesByDefault } from './host-firewall.ts';
 import type { Condition, Family, FirewallChain } from './host-firewall.ts';
 
 /** A rule together with the conditions of the jumps that lead to it. The first rule that matches decides. */
@@ -17,6 +17,12 @@ export interface FlatRule {
 
 /** The most rules that are taken from one base chain. */
 const RULES_LIMIT = 2_000;
+
+/** ufw sends some ports straight to its default policy, only to keep them out of its log. */
+const SKIPS_LOG = /^ufw6?-skip-to-policy-/;
+
+const matchesAll = ({ protocols, conditions }: FlatRule): boolean =>
+  conditions.length === 0 && protocols.length === PROTOCOLS.length;
 
 const admits = ({ values, isNegated }: Condition, value: string): boolean =>
   values.includes(value) !== isNegated;
@@ -46,13 +52,12 @@ const upToLastDenial = (rules: readonly FlatRule[]): readonly FlatRule[] =>
   rules.slice(0, rules.findLastIndex(({ verdict }) => verdict !== 'allow') + 1);
 
 /**
- * A denial is explicit if it names a port, or at the input hook an address. Any other denial is a default, which closes
- * no Service. Forwarded packets still have their source address, so the firewall applies such rules itself.
+ * A denial is explicit if it names a port, or at the input hook an address. Any other denial is a default: see
+ * `defaultRulesOf`. Forwarded packets still have their source address, so the firewall applies such rules itself.
  */
 export function denialsOf({ family, hook, name, table }: FirewallChain): readonly FlatRule[] {
   const walk = (chain: string, path: readonly Condition[], depth: number): readonly FlatRule[] => {
-    // ufw sends some ports straight to its default policy, only to keep them out of its log.
-    if (depth > JUMPS_LIMIT || /^ufw6?-skip-to-policy-/.test(chain)) return [];
+    if (depth > JUMPS_LIMIT || SKIPS_LOG.test(chain)) return [];
     const found: FlatRule[] = [];
     /** Conditional returns. They are exceptions to the denials that follow them in this chain. */
     let returns: FlatRule[] = [];
@@ -80,10 +85,37 @@ export function denialsOf({ family, hook, name, table }: FirewallChain): readonl
     return found.slice(0, RULES_LIMIT);
   };
   const rules = walk(name, [], 0);
-  const end = rules.findIndex(
-    ({ protocols, conditions }) => conditions.length === 0 && protocols.length === PROTOCOLS.length,
-  );
+  const end = rules.findIndex(matchesAll);
   return upToLastDenial(end < 0 ? rules : rules.slice(0, end));
+}
+
+/**
+ * The rules of an input chain that denies by default, ending with that denial; none for any other chain. A published port
+ * is a port of the machine to its owner, and the forward chain's default is often Docker's.
+ */
+export function defaultRulesOf(chain: FirewallChain): readonly FlatRule[] {
+  const { family, hook, table } = chain;
+  if (hook !== 'input' || !deniesByDefault(chain)) return [];
+  const walk = (name: string, path: readonly Condition[], depth: number): readonly FlatRule[] => {
+    if (depth > JUMPS_LIMIT || SKIPS_LOG.test(name)) return [];
+    const found: FlatRule[] = [];
+    let mayHaveReturned = false;
+    for (const { conditions: own, verdict } of table.get(name) ?? []) {
+      mayHaveReturned ||= verdict === 'return';
+      if (own === undefined || verdict === undefined) continue;
+      const all = [...path, ...own];
+      const flat = (as: FlatRule['verdict']): readonly FlatRule[] =>
+        [flatRule(family, all, as)].filter((rule) => rule !== undefined);
+      if (typeof verdict === 'object') found.push(...walk(verdict.jump, all, depth + 1));
+      else if (verdict === 'accept') found.push(...flat('allow'));
+      else if (verdict !== 'return' && !mayHaveReturned) found.push(...flat(verdict));
+      if ((own.length === 0 && typeof verdict === 'string') || found.length >= RULES_LIMIT) break;
+    }
+    return found.slice(0, RULES_LIMIT);
+  };
+  const policy: FlatRule = { protocols: PROTOCOLS, conditions: [], verdict: 'drop' };
+  const rules = [...walk(chain.name, [], 0), policy];
+  return upToLastDenial(rules.slice(0, rules.findIndex(matchesAll) + 1));
 }
 
 /** The nftables set of the further addresses at which this machine publishes ports. */
@@ -138,7 +170,7 @@ export interface DeniedPorts {
   readonly isForAll: boolean;
 }
 
-const rangesOf = ({ values }: Condition): readonly { first: number; last: number }[] =>
+export const rangesOf = ({ values }: Condition): readonly { first: number; last: number }[] =>
   values.map((value) => {
     const [first = 0, last = first] = value.split('-').map(Number);
     return { first, last };

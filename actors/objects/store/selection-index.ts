@@ -8,7 +8,7 @@
 import type { Labels, Selector } from '../../kinds/values/label-selectors.ts';
 import { selectorOf, selectorOfLabels } from '../../kinds/values/label-selectors.ts';
 import type { KindId, KubernetesObject, ObjectKey, Stored } from '../../kinds/kinds.ts';
-import { dnsAliasesOf } from '../../kinds/core/service-annotations.ts';
+import { dnsAliasesOf, sharedNetworksIn } from '../../kinds/core/service-annotations.ts';
 import { hash32 } from '../../kinds/values/stable-hash.ts';
 import { canonicalAddress } from '../../values/cidr.ts';
 import { createHashIndex } from './hash-index.ts';
@@ -35,7 +35,11 @@ export type RoutingTarget =
   | { readonly pod: string }
   | { readonly node: string }
   | { readonly address: string }
-  | { readonly dnsAlias: string };
+  | { readonly dnsAlias: string }
+  /** `NAME NETWORK` */
+  | { readonly sharedName: string }
+  /** The namespace of a Service that is on a shared network. */
+  | { readonly sharedFrom: string };
 
 export interface SelectionIndex {
   readonly put: (at: string, key: ObjectKey, object: Stored<KindId>) => void;
@@ -82,6 +86,16 @@ const anyTerm = (kind: KindId, namespace: string): string => `${kind}/${namespac
 /** A hash, because the texts of 150,000 endpoints would take 50 MB. V8 stores a signed 32-bit integer inline. */
 const targetTerm = (target: RoutingTarget): number => hash32(Object.values(target).join()) | 0;
 
+function sharedTargetsOf(service: Stored<'Service'>): readonly RoutingTarget[] {
+  const networks = sharedNetworksIn(service);
+  if (networks.length === 0) return [];
+  const names = [service.metadata.name, ...dnsAliasesOf(service)];
+  return [
+    { sharedFrom: service.metadata.namespace },
+    ...networks.flatMap((network) => names.map((name) => ({ sharedName: `${name} ${network}` }))),
+  ];
+}
+
 function targetsOf(kind: RoutingKind, object: Stored<KindId>): readonly RoutingTarget[] {
   if (kind === 'Service') {
     const { clusterIP = '', clusterIPs = [clusterIP] } = (object as Stored<'Service'>).spec ?? {};
@@ -93,7 +107,7 @@ function targetsOf(kind: RoutingKind, object: Stored<KindId>): readonly RoutingT
     const aliases = dnsAliasesOf(object as Stored<'Service'>).map((alias) => ({
       dnsAlias: `${alias}.${object.metadata.namespace}`,
     }));
-    return [...addresses, ...aliases];
+    return [...addresses, ...aliases, ...sharedTargetsOf(object as Stored<'Service'>)];
   }
   return ((object as Stored<'EndpointSlice'>).endpoints ?? []).flatMap(
     ({ addresses, nodeName, targetRef }) => [

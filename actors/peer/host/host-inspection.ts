@@ -1,7 +1,7 @@
 // Checks a machine before a peer is installed: the doctor's findings, and whether the peer's ports are free.
 
 import { createSystemRandom } from '../../../runtime/index.ts';
-import { openingsOf, type PortOpening } from '../../node/health/checks/firewall-remedies.ts';
+import { openingsOf, type PortOpening } from '../../objects/routing/firewall-remedies.ts';
 import { diagnoseMachine } from '../../node/health/diagnosis.ts';
 import { networksInUse } from '../../node/routing/networks/machine-networks.ts';
 import { portsOf } from '../../node/routing/pod-network/overlay-links.ts';

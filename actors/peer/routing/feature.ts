@@ -1,7 +1,7 @@
 // The routing feature: Service addresses, DNS, the pod network and network policies.
 
 import { podRangeRule } from '../../node/containers/node-status/pod-range.ts';
-import { blockMetadata } from '../../node/routing/nftables/metadata-rules.ts';
+import { blockMetadata, guardMetadata } from '../../node/routing/nftables/metadata-rules.ts';
 import { aliasesRule } from '../../objects/federation/pod-aliases.ts';
 import { createRemoteAddresses } from '../../objects/global-dns/public-addresses.ts';
 import { addedRangesRule } from '../../objects/routing/added-ranges.ts';
@@ -23,6 +23,8 @@ import { dnsResource } from '../../resources/routing/dns-resource.ts';
 import { networks } from '../../resources/routing/network-resource.ts';
 import { spawnPodNetwork, surveyPodNetwork } from './pod-network.ts';
 import { spawnRouting } from './services.ts';
+import { hasMigrated, migrationMarker } from '../../objects/upgrade/migration.ts';
+import { metadataMigration } from '../../objects/access/metadata-access.ts';
 
 const lacksPodIpv6 = ({ isIpv6Only }: OwnAddresses, { pods }: ZoneNetwork): boolean =>
   isIpv6Only === true && !pods.some((range) => range.includes(':'));
@@ -58,6 +60,12 @@ export const routingFeature: Feature = {
     // Until the zone has answered, this peer's replica may be stale, so the kernel keeps its old rules.
     void node.registered.then(nftables?.rules.expect('the zone'));
     if (options.blocksMetadata === true && nftables !== undefined) blockMetadata(nftables.rules);
+    const guard = (): void => {
+      if (nftables !== undefined && hasMigrated(parts.store.view, metadataMigration))
+        guardMetadata(nftables.rules);
+    };
+    guard();
+    const stopGuarding = migrationMarker.watch(parts.store, guard);
     const routing = spawnRouting(options, ports, parts, node);
     holds.attach('routing', (done) => routing.tell({ type: 'flush', done }));
     spawnPodNetwork(options, parts, node);
@@ -73,6 +81,7 @@ export const routingFeature: Feature = {
       }),
       depart: () => new Promise((done) => routing.tell({ type: 'depart', done })),
       stop: async ({ endPods }) => {
+        stopGuarding();
         nftables?.close();
         // If this peer has no nftables rules, the pod network belongs to another peer of the machine.
         if (endPods && nftables !== undefined) await podNetwork?.remove();

@@ -9,6 +9,11 @@ import { reservedIn } from '../../objects/routing/reserved-addresses.ts';
 import { networkOf, type ZoneNetwork } from '../../objects/routing/zone-network.ts';
 import type { OpenedParts, NodeParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
+import { hasMigrated } from '../../objects/upgrade/migration.ts';
+import { firewallMigration, exceptedPorts } from '../../node/health/firewall-exceptions.ts';
+import type { FirewallChain } from '../../objects/routing/host-firewall.ts';
+import { summarizeFirewall, FIREWALL_ANNOTATION } from '../../objects/routing/firewall-defaults.ts';
+import type { Objects } from '../../objects/objects.ts';
 
 export type ServiceNetwork = Pick<
   NodeParts,
@@ -47,9 +52,14 @@ export async function openServiceNetwork(
   const settings = (): ZoneNetwork & FirewallSettings => {
     const own = services.machineAddresses?.current();
     const primary = own ? primaryAddresses(own, objects.view.get('Node', '', node)) : [];
-    return { ...networkOf(store.view), primaryAddresses: primary };
+    const exceptions = hasMigrated(store.view, firewallMigration)
+      ? exceptedPorts(objects.view)
+      : 'all';
+    return { ...networkOf(store.view), primaryAddresses: primary, exceptions };
   };
-  const nftables = openMachine && (await openNftables(openMachine, settings, clock, log));
+  const report = (chains: readonly FirewallChain[]): Promise<void> =>
+    publishFirewall(objects, node, summarizeFirewall(chains));
+  const nftables = openMachine && (await openNftables(openMachine, settings, clock, log, report));
   const podRangeProblem = podRangeConflict(network.pods, used);
   if (podRangeProblem !== undefined) {
     log.warn('this machine cannot reach all pods of other machines', { why: podRangeProblem });
@@ -62,4 +72,18 @@ export async function openServiceNetwork(
     podRangeProblem,
     reserved: reservedIn(used),
   };
+}
+
+/** Writes only if the summary has changed. A failed write is repeated after the next check. */
+async function publishFirewall(
+  objects: Objects,
+  node: string,
+  summary: string | undefined,
+): Promise<void> {
+  const object = objects.view.get('Node', '', node);
+  const { [FIREWALL_ANNOTATION]: published, ...annotations } = object?.metadata.annotations ?? {};
+  if (object === undefined || published === summary) return;
+  if (summary !== undefined) annotations[FIREWALL_ANNOTATION] = summary;
+  const next = { ...object, metadata: { ...object.metadata, annotations } };
+  await objects.write([{ type: 'update', kind: 'Node', object: next }]);
 }

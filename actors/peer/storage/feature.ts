@@ -25,6 +25,7 @@ import { openGeoVolumes, replicateGeoVolumes } from './geo-volumes.ts';
 import { openAttachedVolumes } from './volume-attachers.ts';
 import { openVolumeReplicas } from './volume-replicas.ts';
 import { startVolumeTrash } from './volume-trash.ts';
+import type { Ruleset } from '../../node/routing/nftables/ruleset.ts';
 
 export const storageFeature: Feature = {
   duties: ({ parts }) => storageDuties(parts.store, parts.objects),
@@ -85,10 +86,11 @@ export function openVolumes(
   ports: PeerPorts,
   deps: OpenedParts,
   { driver, addresses }: Pick<NodeParts, 'driver' | 'addresses'>,
+  rules: Promise<Ruleset | undefined>,
 ): Pick<NodeParts, 'disk' | 'evacuateReplicas' | 'volumes' | 'geoVolumes'> {
   const { clock, random, log } = ports;
   const disk = ports.pods.createVolumeDisk(driver);
-  const replicas = openVolumeReplicas(nodeName, ports, deps);
+  const replicas = openVolumeReplicas(nodeName, ports, deps, rules);
   const geoVolumes = openGeoVolumes(ports, deps);
   const attachers = [
     ...replicas.bringers,

@@ -7,6 +7,9 @@ import type { VolumeAttacher } from '../../objects/storage/volume-attacher.ts';
 import type { OpenedParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
 import { supervision } from '../supervision.ts';
+import type { Ruleset } from '../../node/routing/nftables/ruleset.ts';
+import { sealReplicas } from '../../node/routing/pod-network/replica-encryption.ts';
+import type { ReplicaDevices } from '../../node/storage/drbd/replica-devices.ts';
 
 export interface VolumeReplicas {
   readonly bringers: readonly VolumeAttacher[];
@@ -17,11 +20,22 @@ export interface VolumeReplicas {
 /** Does nothing if the machine has no DRBD adapter. */
 export function openVolumeReplicas(
   node: string,
-  { pods: { replicaDevices: devices } }: PeerPorts,
+  { pods: { replicaDevices: devices }, services }: PeerPorts,
   { system, store, objects }: OpenedParts,
+  rules: Promise<Ruleset | undefined>,
 ): VolumeReplicas {
   if (devices === undefined) return { bringers: [], leave: () => Promise.resolve(ok(undefined)) };
-  const args = { node, store, objects, devices };
+  // A peer without a cluster network of its own sends no packets.
+  const seal =
+    services.clusterNetwork &&
+    rules.then((opened) =>
+      sealReplicas({ store, view: objects.view, rules: opened, address: devices.address }),
+    );
+  const act: ReplicaDevices['act'] = async (replica, step) => {
+    const sealed = step.type === 'connect' ? await (await seal)?.protect(step.to) : undefined;
+    return sealed?.ok === false ? sealed : devices.act(replica, step);
+  };
+  const args = { node, store, objects, devices: { ...devices, act } };
   const keeper = system.spawn('copies', replicasActor, args, supervision);
   const attacher = createDrbdAttacher(
     (volume, desired) =>

@@ -71,6 +71,7 @@ export const examinationDependencies = (
       !isCopied && !isAuxiliaryClaim(objects.view.get('PersistentVolumeClaim', namespace, claim))
     );
   },
+  records: store.view,
   rollbacks: () => pendingRollbacks(store.view),
   migrations: () => pendingMigrations(store.view, MIGRATIONS),
   openAccess: () => openAccessFindings(objects.view, store.view, clock.wallMs()),

@@ -11,7 +11,11 @@ import {
   type HandoverOutcome,
 } from '../../node/images/image-handover.ts';
 import { keptImages, type SpreadImage } from '../../objects/federation/spread-images.ts';
-import { loadedImageRecords, NAMESPACE_IMAGES } from '../../objects/images/loaded-images.ts';
+import {
+  loadedImageRecords,
+  NAMESPACE_IMAGES,
+  privateTo,
+} from '../../objects/images/loaded-images.ts';
 import { soleImagesOf } from '../../objects/images/zone-images.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import { apiVersion, refuse, reply } from '../extra-replies.ts';
@@ -61,14 +65,14 @@ export async function handOverFromPeer(
 
 /** Makes another zone's image one of this zone's own, as if the user had loaded it. False if that fails. */
 async function adoptImage(
-  { store }: HandoverParts,
+  { store, objects }: HandoverParts,
   { name, namespace, digest, blobs }: SpreadImage,
   { user, may }: ExtraRequest,
 ): Promise<boolean> {
   const resource = { group: SKEIN_GROUP, resource: NAMESPACE_IMAGES, subresource: '' };
   const action = { ...resource, verb: 'create', namespace, name: '' };
   if (!may(action)) return false;
-  const put = loadedImageRecords.at(name).put({ digest, blobs, isPrivate: true });
+  const put = loadedImageRecords.at(name).put({ digest, blobs, ...privateTo(objects.view, name) });
   const behalf = inNameOf({ type: 'user', user, action });
   return (await store.transact({ compare: [], success: [put] }, behalf)).ok;
 }

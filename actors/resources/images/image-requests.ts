@@ -20,11 +20,13 @@ import {
   loadedImages,
   loadedKey,
   type LoadedImage,
+  isOrphaned,
 } from '../../objects/images/loaded-images.ts';
 import { inNameOf } from '../../objects/store/object-store.ts';
 import type { NodeParts } from '../peer-parts.ts';
 import { apiVersion, refuse, reply, type BuiltBy } from '../extra-replies.ts';
 import type { ReplicaStatus } from '../../node/images/image-replicas.ts';
+import type { ObjectView } from '../../objects/objects.ts';
 
 /** Well within a client's timeout. The transfer goes on, and the client asks again. */
 const FETCH_TIMEOUT_MS = 2_000;
@@ -48,6 +50,7 @@ const loadRequest = z.union([
 ]);
 
 export interface LoadedImagesDependencies {
+  readonly objects: { readonly view: Pick<ObjectView, 'get' | 'list'> };
   readonly store: Pick<Store, 'view' | 'transact'>;
   readonly mesh: Pick<Mesh, 'members'>;
   /** Undefined at a witness. */
@@ -62,8 +65,8 @@ export interface ScopedBlobs {
 /** The images and blobs that a request may see and change. */
 export interface ImageScope {
   readonly kind: string;
-  /** Whether new images are for the pods of their namespace only. */
-  readonly isPrivate: boolean;
+  /** Present if new images are for the pods of their namespace only. */
+  readonly privacyOf?: (image: string) => Pick<LoadedImage, 'isPrivate' | 'namespaceUid'>;
   readonly images: () => readonly LoadedImage[];
   readonly blobs: (peer: SharedImages) => ScopedBlobs;
   /** Why no image can be loaded under this name. */
@@ -147,14 +150,14 @@ async function nameImage(
   { image, digest: root }: z.infer<typeof namedImage>,
   { behalf }: ExtraRequest,
 ): Reply {
-  const { isPrivate } = scope;
+  const privacy = scope.privacyOf?.(image);
   const reference = parseImageReference(image);
   if (reference === undefined || reference.digest !== undefined) {
     const sentence = `${JSON.stringify(image)} is not an image name with a tag, such as app:1`;
     return refuse('invalid', sentence);
   }
   // An engine would get a missing manifest by its digest, from whichever namespace has it.
-  const blobs = await blobsOf(uploads, root, { needsAllPlatforms: isPrivate });
+  const blobs = await blobsOf(uploads, root, { needsAllPlatforms: privacy !== undefined });
   if (!blobs.ok) return blobs;
   if (blobs.value.length > BLOBS_LIMIT) {
     return refuse('invalid', `${image} has more than ${BLOBS_LIMIT} blobs: load one platform`);
@@ -164,7 +167,7 @@ async function nameImage(
     const sentence = `${LOADED_IMAGES_LIMIT} images are already loaded: remove some first with skein images unload`;
     return refuse('invalid', sentence);
   }
-  const value = { digest: root, blobs: blobs.value, ...(isPrivate && { isPrivate }) };
+  const value = { digest: root, blobs: blobs.value, ...privacy };
   const written = await store.transact(
     { compare: [], success: [{ type: 'put', key, value: JSON.stringify(value) }] },
     inNameOf(behalf),
@@ -192,10 +195,8 @@ export async function loadImage(
   if (refusal !== undefined) return refuse('invalid', refusal);
   if (!('replicate' in asked)) return nameImage(deps, scope, blobs.uploads, named, request);
   const found = loadedImage(view, named.image);
-  return replyStatus(
-    scope,
-    await images.replicate(found?.digest === named.digest ? found : undefined),
-  );
+  const isLoaded = found?.digest === named.digest && !isOrphaned(deps.objects.view, found);
+  return replyStatus(scope, await images.replicate(isLoaded ? found : undefined));
 }
 
 export async function unloadImage(

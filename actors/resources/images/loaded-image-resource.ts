@@ -12,7 +12,6 @@ const kind = 'LoadedImage';
 export function loadedImagesResource(deps: LoadedImagesDependencies, clock: Clock): ExtraResource {
   const scope: ImageScope = {
     kind,
-    isPrivate: false,
     images: () => loadedImages(deps.store.view),
     blobs: ({ loadedBlobs, fetchBlob }) => ({ uploads: loadedBlobs, fetchBlob }),
   };

@@ -13,18 +13,15 @@ import {
   NAMESPACE_IMAGES,
   NAMESPACE_IMAGES_LIMIT,
   type LoadedImage,
+  isOrphaned,
+  privateTo,
 } from '../../objects/images/loaded-images.ts';
-import type { ObjectView } from '../../objects/objects.ts';
 import { labelProblems } from '../../values/name-rules.ts';
 import { refuse, reply } from '../extra-replies.ts';
 import { imageListOf, loadImage, unloadImage } from './image-requests.ts';
 import type { ImageScope, LoadedImagesDependencies, ScopedBlobs } from './image-requests.ts';
 
 const kind = 'NamespaceImage';
-
-export interface NamespaceImagesDependencies extends LoadedImagesDependencies {
-  readonly objects: { readonly view: Pick<ObjectView, 'list'> };
-}
 
 function blobsIn(
   { loadedBlobs, fetchBlob }: SharedImages,
@@ -48,16 +45,16 @@ function blobsIn(
 }
 
 /** With '', the images of all namespaces. */
-function scopeOf({ store }: LoadedImagesDependencies, namespace: string): ImageScope {
+function scopeOf({ store, objects }: LoadedImagesDependencies, namespace: string): ImageScope {
   const images = (): readonly LoadedImage[] =>
-    loadedImages(store.view).filter(({ name }) =>
+    loadedImages(store.view).filter((image) =>
       namespace === ''
-        ? namespaceOfImage(name) !== undefined
-        : name.startsWith(imagePrefixOf(namespace)),
+        ? namespaceOfImage(image.name) !== undefined
+        : image.name.startsWith(imagePrefixOf(namespace)) && !isOrphaned(objects.view, image),
     );
   return {
     kind,
-    isPrivate: true,
+    privacyOf: (image) => privateTo(objects.view, image),
     images,
     blobs: (peer) => blobsIn(peer, namespace, images()),
     metadata: ({ name }) => ({ namespace: namespaceOfImage(name) }),
@@ -74,7 +71,7 @@ function scopeOf({ store }: LoadedImagesDependencies, namespace: string): ImageS
 }
 
 /** The users of a namespace may not list nodes, and must know what to build for. */
-const architecturesOf = ({ objects }: NamespaceImagesDependencies): readonly string[] => [
+const architecturesOf = ({ objects }: LoadedImagesDependencies): readonly string[] => [
   ...new Set(
     objects.view
       .list('Node')
@@ -89,7 +86,7 @@ const column = (name: string, part: string, field: string): ExtraColumn => ({
 });
 
 export const namespaceImagesResource = (
-  deps: NamespaceImagesDependencies,
+  deps: LoadedImagesDependencies,
   clock: Clock,
 ): ExtraResource => ({
   plural: NAMESPACE_IMAGES,

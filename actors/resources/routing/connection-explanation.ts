@@ -14,6 +14,7 @@ import { partyAt, refusalIn } from '../../node/routing/policies/policy-evaluator
 import { remoteSources } from '../../node/routing/policies/proxy-identity.ts';
 import { addressesOfNode } from '../../objects/routing/machine-ports.ts';
 import type { ConnectionEnd, PolicyDenial } from '../../node/routing/policies/verdict.ts';
+import { isolationRemedy } from '../../kinds/pod/compose-pod.ts';
 
 const PROTOCOLS = ['TCP', 'UDP', 'SCTP'];
 
@@ -52,10 +53,13 @@ export function explainConnection(
     ports.map((portSpec) => {
       const isLocal = source.node !== undefined && source.node === pod.spec?.nodeName;
       const refusal = isLocal ? undefined : refusalIn(view, { from: source, to, ...portSpec });
-      return verdictText(refusal, source.called, target, portSpec);
+      return { text: verdictText(refusal, source.called, target, portSpec), refusal };
     }),
   );
-  return { text: lines.join('\n') };
+  const client = caller.pod && view.getByUid('Pod', caller.pod.uid);
+  const isRefused = lines.some(({ refusal }) => refusal !== undefined);
+  const remedy = isRefused && client !== undefined ? isolationRemedy(client, pod) : undefined;
+  return { text: [...lines.map(({ text }) => text), ...(remedy ? [`${remedy}.`] : [])].join('\n') };
 }
 
 /** Connections from another machine reach a pod with an address of the pod network, not with the machine's own. */

@@ -13,7 +13,7 @@ import {
   whyNotInvite,
 } from '../../api/users/inviter-rights.ts';
 import { loginOf, zoneOfUser } from '../../objects/users/credentials.ts';
-import { ROLES, USER_NAME, type Grant } from '../../objects/users/grants.ts';
+import { ROLES, USER_NAME, type Grant, invitedName } from '../../objects/users/grants.ts';
 import { newLoginToken, withLogin } from '../../objects/users/logins.ts';
 import { certificateWarning } from '../../objects/users/published-host.ts';
 import { changeRecord } from '../../objects/users/record-changes.ts';
@@ -180,6 +180,12 @@ async function invite(ports: UserDependencies, request: ExtraRequest): Promise<R
   const { add = false, role, namespace = '' } = spec.value;
   const added = add && role !== undefined && namespace !== '' ? { role, namespace } : undefined;
   if (add && added === undefined) return refuse('invalid', 'spec.add needs a role and a namespace');
+  const invited = { name: invitedName(name), groups: [] };
+  const whyNotWrite =
+    role === undefined || role === 'view'
+      ? undefined
+      : ports.authorization.machines.refuseWriter(invited, namespace);
+  if (whyNotWrite !== undefined) return refuse('forbidden', whyNotWrite);
   const token = newLoginToken(ports.random, name);
   const createdAtMs = ports.clock.wallMs();
   const expiresAtMs = createdAtMs + ttlSeconds * 1_000;

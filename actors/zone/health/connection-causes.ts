@@ -26,6 +26,7 @@ import {
 } from './symptoms/remedies.ts';
 import { subjectOf, subjectText, type Observations, type Problem } from './symptoms/symptom.ts';
 import { readyPodsOf } from './symptoms/traffic-explanations.ts';
+import { isolationRemedy } from '../../kinds/pod/compose-pod.ts';
 
 const NAMES_LIMIT = 8;
 
@@ -138,7 +139,7 @@ function serviceCause(
     why: `${policies.join(', ')} keeps it from Service ${metadata.name} at port ${port}`,
     remedies: [
       runRemedy(
-        'Allow that connection in the policy. This shows its rules',
+        `${isolationRemedy(suspect.pod, target) ?? 'Allow that connection in the policy'}. This shows the rules`,
         metadata.namespace,
         ...check,
       ),

@@ -17,6 +17,7 @@ import type { Terminal } from '../../shell/terminal.ts';
 import { isLoginText, sessionFileOf, usualLoginFile } from '../../client/kubeconfig/login-files.ts';
 import { revoke } from '../revocation.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 /** A file that the user has named is the only candidate. Other credentials are never deleted. */
 function findLoginFile({ args, terminal }: Invocation): string {
@@ -97,7 +98,10 @@ export const logoutCommand: Command = {
           );
         }
         terminal.err(
-          `Warning: the login has not ended, so a copy of its file still works: ${message}\n`,
+          warningLine(
+            'forced-logout',
+            `the login has not ended, so a copy of its file still works: ${message}`,
+          ),
         );
       }
     }

@@ -1,8 +1,7 @@
 // `skein user invite`, `skein user list`, `skein user remove`: gives people access, and takes it away.
 
 import { eachOf, lifetimeFlag, type Command } from '../../shell/command.ts';
-import type { Client } from '../../client/client.ts';
-import { refused, unlessUnavailable, wrongUsage } from '../../shell/failure.ts';
+import { refused, wrongUsage } from '../../shell/failure.ts';
 import type { Arguments } from '../../shell/flags.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { rolesText } from '../invited-login.ts';
@@ -13,7 +12,6 @@ import type { Invitation, UserObject } from '../../../actors/index.ts';
 import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
 
 const ROLES = ['view', 'edit', 'admin'];
-const ENFORCE_LABEL = 'pod-security.kubernetes.io/enforce';
 
 const DESCRIBE = '`skein describe ingress skein-dashboard -n kube-system`';
 /** By the reason that the peer gives. */
@@ -89,20 +87,6 @@ function consequencesOf({ spec, status }: Invitation): readonly string[] {
   return notes;
 }
 
-/** A user who may create privileged pods controls the machines, whatever their role says. */
-async function warnOfPrivilegedPods(
-  { api }: Client,
-  terminal: Terminal,
-  { role, namespace }: Invitation['spec'],
-): Promise<void> {
-  if (!namespace || role === 'view') return;
-  const found = await unlessUnavailable(api.namespaces.find(namespace));
-  if (found === undefined || found.metadata.labels?.[ENFORCE_LABEL] !== undefined) return;
-  terminal.err(
-    `This role can run a privileged pod, and so control the machines. To prevent that: skein label namespace ${namespace} ${ENFORCE_LABEL}=baseline\n`,
-  );
-}
-
 export const userInviteCommand: Command = {
   name: 'user invite',
   summary: 'Print a single-use link with which a person signs in; without a name, one for yourself',
@@ -129,8 +113,6 @@ export const userInviteCommand: Command = {
     const { status } = invitation;
     if (status.link !== undefined) await printLink(terminal, invitation, status.link);
     for (const note of consequencesOf(invitation)) terminal.err(`${note}\n`);
-    if (args.text('role') !== undefined)
-      await warnOfPrivilegedPods(client, terminal, invitation.spec);
     warnOfPendingZones(terminal, status.pendingZones);
   },
 };

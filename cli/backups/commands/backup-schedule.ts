@@ -23,6 +23,7 @@ import type { Client } from '../../client/client.ts';
 import { volumeReports } from '../../storage/volume-reports.ts';
 import { DEFAULT_INTERVAL, DEFAULT_KEPT, scheduleSettings } from '../schedule-settings.ts';
 import type { Arguments } from '../../shell/flags.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 const NAME = 'backup schedule';
 const PAUSED_TEXT =
@@ -69,9 +70,11 @@ async function unsavedText(client: Client): Promise<string> {
       ({ status: { otherZone } }) =>
         otherZone !== undefined && spec.zones?.includes(otherZone) !== true,
     )
-    .map(
-      ({ metadata, status }) =>
-        `Warning: this schedule does not save claim ${metadata.namespace}/${metadata.name}, whose data is in zone ${status.otherZone}. That zone needs a schedule of its own.\n`,
+    .map(({ metadata, status }) =>
+      warningLine(
+        'zone-without-schedule',
+        `this schedule does not save claim ${metadata.namespace}/${metadata.name}, whose data is in zone ${status.otherZone}. That zone needs a schedule of its own.`,
+      ),
     )
     .join('');
 }
@@ -106,7 +109,10 @@ async function set(
   if (generated !== undefined) await printPassphrase(terminal, generated);
   if (access !== undefined) await storeBucketAccess(client, access);
   const spec = { ...settings, lock, ...(storesKeys && { secret: OWN_SECRET_NAME }) };
-  await scheduleBackups(context, spec, present?.spec);
+  await scheduleBackups(context, spec, {
+    replaced: present?.spec,
+    sharesKeys: args.isSet('share-keys') === true,
+  });
   if (generated !== undefined)
     terminal.err(
       'The backups can only be decrypted with this passphrase, and it cannot be recovered: store it outside the cluster.\n',
@@ -122,7 +128,7 @@ const namesSetting = (args: Arguments): boolean =>
   ['every', 'at', 'keep', 'secret', 'max-pause', 'passphrase-file'].some(
     (flag) => args.text(flag) !== undefined,
   ) ||
-  ['keys-from-env', 'volumes', 'no-volumes', 'freeze'].some(
+  ['keys-from-env', 'share-keys', 'volumes', 'no-volumes', 'freeze'].some(
     (flag) => args.isSet(flag) !== undefined,
   );
 
@@ -173,6 +179,7 @@ export const backupScheduleCommand: Command = {
     keep: { value: 'N', help: `how many are kept (default: ${DEFAULT_KEPT})` },
     secret: { value: 'NS/NAME', help: 'the Secret with the keys of the bucket' },
     'keys-from-env': { help: 'store the AWS_… variables of this shell as that Secret' },
+    'share-keys': { help: 'give these keys to the zones that share a namespace with this one' },
     ...volumeFlags,
     off: { help: 'remove the schedule' },
     resume: { help: 'end the pause of a restored cluster, which writes a new series of backups' },

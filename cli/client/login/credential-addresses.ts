@@ -3,6 +3,7 @@
 import { CREDENTIAL_VARIABLE } from '../kubeconfig/credential-variable.ts';
 import { directServers, type AddressBook } from './address-book.ts';
 import type { NamedVisit } from './zone-search.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 export function expiringAddressesWarning(
   { zones }: AddressBook,
@@ -24,8 +25,9 @@ export function expiringAddressesWarning(
   // Without any match, the address is that of a load balancer or of another zone's machine.
   if (usable.length !== 1 || usableZones.length > 0 || alive.length + working.length < 2)
     return undefined;
-  return (
-    `Warning: ${CREDENTIAL_VARIABLE} has the address of only one running machine, ${usable[0]!.name} of zone ${zone}, and stops working without it. ` +
-    'Replace it with a new one from `skein credential create`.'
-  );
+  return warningLine(
+    'stale-addresses',
+    `${CREDENTIAL_VARIABLE} has the address of only one running machine, ${usable[0]!.name} of zone ${zone}, and stops working without it. ` +
+      'Replace it with a new one from `skein credential create`.',
+  ).trimEnd();
 }

@@ -13,6 +13,7 @@ import { readLoginFile, saveLoginFile, type BookUpdate, type LoginFile } from '.
 import { expiringAddressesWarning } from './credential-addresses.ts';
 import { createZoneSearch, type FoundZone, type ZoneSearch } from './zone-search.ts';
 import { troubleOf, type OpenPeer } from './zone-visit.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 export interface LoginRequest {
   readonly context?: string | undefined;
@@ -137,7 +138,11 @@ export async function enterByLogin(
       book,
       changed === undefined && !isExplicit ? found : { ...found, firstFailure: undefined },
     ),
-    problem && `Warning: ${read.path} did not get the cluster's current addresses: ${problem}`,
+    problem &&
+      warningLine(
+        'stale-addresses',
+        `${read.path} did not get the cluster's current addresses: ${problem}`,
+      ).trimEnd(),
     isCredential ? expiringAddressesWarning(before, found) : undefined,
   ];
   for (const sentence of notes) if (sentence !== undefined) note(sentence);

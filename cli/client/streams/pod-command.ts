@@ -18,6 +18,7 @@ import { joinTerminal, pathTo } from './joined-terminal.ts';
 import type { Client } from '../client.ts';
 import type { OperationContext } from '../session.ts';
 import { repeatUntilAborted } from '../command-ports.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 const REMOVAL_TIMEOUT_MS = 60_000;
 /** Kubernetes' exit code for a container that did not start. */
@@ -225,7 +226,9 @@ export async function runPodCommand<Manifest extends object>(
       await client.api
         .pods(pod.namespace)
         .deleteIfPresent(pod.name)
-        .catch(() => terminal.err(`Warning: failed to delete the pod ${pod.name}.\n`));
+        .catch(() =>
+          terminal.err(warningLine('leftover-pod', `failed to delete the pod ${pod.name}.`)),
+        );
     }
     const wait = { ...pod, timeoutMs: REMOVAL_TIMEOUT_MS, interrupted: terminal.interrupted };
     await waitUntil(client, wait, (found) => found === undefined, `pod/${pod.name} to be deleted`);
@@ -235,6 +238,6 @@ export async function runPodCommand<Manifest extends object>(
   const remedy = 'name the program itself, or use exec';
   if (request.around !== undefined || [terminal.input, terminal.outStream].some(isRegularFile))
     throw refused(`Nothing was run: ${problem}. To write or read a file, ${remedy}.`);
-  terminal.err(`Warning: ${problem}. Do not use it for a dump: ${remedy}.\n`);
+  terminal.err(warningLine('terminal-output', `${problem}. Do not use it for a dump: ${remedy}.`));
   return undefined;
 }

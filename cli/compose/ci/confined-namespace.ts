@@ -3,8 +3,8 @@
 import type { RoleBinding, Subject } from 'kubernetes-types/rbac/v1.d.ts';
 import { warningsOf, type Client } from '../../client/client.ts';
 import { isForbidden, refused } from '../../shell/failure.ts';
+import { ENFORCE_LABEL } from '../../../actors/index.ts';
 
-const ENFORCE = 'pod-security.kubernetes.io/enforce';
 const ELSEWHERE = 'give the project a namespace of its own with -n';
 
 type Binding = Pick<RoleBinding, 'metadata' | 'subjects'>;
@@ -51,7 +51,7 @@ async function checkAccounts(client: Client, namespace: string): Promise<void> {
 
 /** The credential could run commands in a privileged pod, and the pod could not be replaced under the new label. */
 async function enforceBaseline(client: Client, namespace: string): Promise<void> {
-  const body = { metadata: { labels: { [ENFORCE]: 'baseline' } } };
+  const body = { metadata: { labels: { [ENFORCE_LABEL]: 'baseline' } } };
   const trial = await client.answer({
     method: 'PATCH',
     path: client.api.namespaces.path(namespace, { query: { dryRun: 'All' } }),
@@ -72,14 +72,14 @@ export async function confineNamespace(client: Client, namespace: string): Promi
     throw refused(`Namespace ${namespace} has objects of the cluster itself: ${ELSEWHERE}.`);
   await checkAccounts(client, namespace);
   const found = await client.api.namespaces.find(namespace);
-  const level = found?.metadata?.labels?.[ENFORCE];
+  const level = found?.metadata?.labels?.[ENFORCE_LABEL];
   if (level === 'privileged') {
     throw refused(
-      `Namespace ${namespace} has the label ${ENFORCE}=privileged, so its pods can control their machines. Remove the label, or ${ELSEWHERE}.`,
+      `Namespace ${namespace} has the label ${ENFORCE_LABEL}=privileged, so its pods can control their machines. Remove the label, or ${ELSEWHERE}.`,
     );
   }
   if (found === undefined) {
-    const metadata = { name: namespace, labels: { [ENFORCE]: 'baseline' } };
+    const metadata = { name: namespace, labels: { [ENFORCE_LABEL]: 'baseline' } };
     await client.api.namespaces.create({ metadata });
   } else if (level === undefined) await enforceBaseline(client, namespace);
   return level ?? 'baseline';

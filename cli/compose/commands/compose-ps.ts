@@ -12,6 +12,7 @@ import { oneOffPodsOf, podsOf, podState } from '../service-pods.ts';
 import { objectName } from '../translate/names.ts';
 import { explanationOf, NOT_EXAMINED, type FindingObject } from '../../../actors/index.ts';
 import { listFindings } from '../../client/findings.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 interface ServicePods {
   readonly key: string;
@@ -30,13 +31,17 @@ async function withFindings(
     (error: unknown): readonly FindingObject[] => {
       if (!isUnavailable(error))
         terminal.err(
-          `Warning: the health of the services is unknown: ${asFailure(error).message}\n`,
+          warningLine(
+            'unknown-state',
+            `the health of the services is unknown: ${asFailure(error).message}`,
+          ),
         );
       return [];
     },
   );
   const unexamined = findings.find(({ status }) => status.rule === NOT_EXAMINED);
-  if (unexamined !== undefined) terminal.err(`Warning: ${visible(unexamined.status.title)}.\n`);
+  if (unexamined !== undefined)
+    terminal.err(warningLine('unknown-state', `${visible(unexamined.status.title)}.`));
   const problems = findings.map(({ status }) => status).filter(({ impact }) => impact !== 'note');
   return services.map((service) => ({
     ...service,

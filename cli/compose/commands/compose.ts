@@ -11,6 +11,7 @@ import { wrongUsage } from '../../shell/failure.ts';
 import { printFound } from '../../workloads/logs/print-logs.ts';
 import type { LogOptions } from '../../workloads/logs/requested-logs.ts';
 import { followLogs } from '../../workloads/logs/follow-logs.ts';
+import { codedWarningLine } from '../../shell/warnings.ts';
 
 export const composeLogsCommand: Command = {
   name: 'compose logs',
@@ -66,7 +67,7 @@ export const composeConfigCommand: Command = {
       throw wrongUsage(`--format ${format} is not yaml or json.`);
     const { model: folded, warnings } = writtenProjectOf(invocation);
     const model = unfoldJobs(folded);
-    for (const warning of warnings) terminal.err(`Warning: ${visible(warning)}\n`);
+    for (const warning of warnings) terminal.err(codedWarningLine(visible(warning)));
     if (args.isSet('quiet') === true) return;
     const names = Object.keys(model.services).map((key) => `${key}\n`);
     terminal.out(args.isSet('services') === true ? names.join('') : formatValue(model, format));

@@ -14,6 +14,7 @@ import { lastAppliedOf } from './project-objects.ts';
 import type { ComposeProject } from '../project.ts';
 import type { ProjectLock } from './project-lock.ts';
 import type { ClusterRoutes } from './cluster-routes.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 export interface Folders {
   /** The project directory of the last deployment, if it is known. */
@@ -65,11 +66,12 @@ export async function confirmProject(
   throw refused(`${facts} Nothing was changed. If you mean that project, add -p ${project}.`);
 }
 
-/** Warns of each URL that loses its password or its allow list. Throws if that was set by hand, which the file cannot know. */
+/** Warns of each URL whose password or allow list the file has dropped. Throws if a URL would lose them in any other way. */
 export function checkRestrictions(
   { live }: Plan,
   { services, inactiveServices, namespace }: Application,
   terminal: Terminal,
+  isRollback = false,
 ): void {
   const withoutScheme = (url: string): string => url.replace(/^\w+:/, '');
   const wanted = services
@@ -87,8 +89,17 @@ export function checkRestrictions(
     for (const url of urlsOfIngress(old)) {
       const next = wanted.find(({ start }) => `${withoutScheme(url)}/`.startsWith(start))?.ingress;
       if (next === undefined || restrictionsOf(next).length > 0) continue;
+      if (applied.length > 0 && isRollback)
+        throw refused(
+          `${url} was open to everyone in that version, and would lose its protection (${applied.join(', ')}). Nothing was changed. Deploy the files of that version, with the protection.`,
+        );
       if (applied.length > 0)
-        terminal.err(`Warning: ${url} becomes open to everyone (before: ${applied.join(', ')}).\n`);
+        terminal.err(
+          warningLine(
+            'url-opened',
+            `${url} becomes open to everyone (before: ${applied.join(', ')}).`,
+          ),
+        );
       else if (idOf(next) !== idOf(old) && restrictionsOf(old).length > 0)
         throw refused(
           `${url} would lose the protection that was added to the Ingress ${namespace}/${old.metadata.name}. Nothing was changed. Set x-skein.password or x-skein.allow for it, or first remove those annotations.`,

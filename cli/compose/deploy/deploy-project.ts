@@ -33,6 +33,7 @@ import type { Session } from '../../client/session.ts';
 import { finishProtection, prepareProtection } from './protection.ts';
 import { confirmRestarts, doubtfulRestarts, restartText } from './doubtful-restarts.ts';
 import { describeStep, summaryOf } from './plan.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 export interface DeployOptions extends PullOptions, Pick<ImageOptions, 'prefersBuild'> {
   /** The keys of the services that the user has named. A one-shot service among them runs again. */
@@ -128,13 +129,16 @@ export async function previewDeployment(
   const translate = await clusterTranslator({ objects, terminal }, project, recreatedBy(options));
   const app = checked(terminal, translate({ project, images }));
   const request = planRequestOf(options, app);
-  const { plan, reruns } = await showPlan(objects, app, request, terminal);
+  const { plan, reruns } = await showPlan(objects, app, { ...request, isPreview: true }, terminal);
   for (const restart of doubtfulRestarts(app, { ...request, plan, reruns }))
-    terminal.err(`Warning: ${restartText(restart)}\n`);
+    terminal.err(warningLine('dry-run', restartText(restart)));
   await warnOfErasure({ ...objects, terminal }, claimsAmong(objects, plan.obsolete));
   for (const { service, path, claim, former } of replacedVolumes(app, plan))
     terminal.err(
-      `Warning: ${service} would get the new, empty volume ${claim} at ${path}, and not its data in volume ${former}.\n`,
+      warningLine(
+        'dry-run',
+        `${service} would get the new, empty volume ${claim} at ${path}, and not its data in volume ${former}.`,
+      ),
     );
   const built = builtServices(project);
   const unknown = pulledServices(project).filter((key) => !images.has(key));
@@ -162,9 +166,8 @@ export async function deployProject(
   // The lock covers the upload, because the end of another deployment unloads the images that nothing uses yet.
   return withProjectLock(unlocked, terminal, async ({ objects, origin, setOrigin }) => {
     objects.prefetch();
-    await storeNameKey({ objects, terminal });
     const [translate, architectures] = await Promise.all([
-      clusterTranslator({ objects, terminal }, project, recreatedBy(options)),
+      clusterTranslator({ objects, terminal }, project, recreatedBy(options), storeNameKey),
       architecturesOf(objects, draft.zones.length > 0),
     ]);
     const resolved = await withResolution(

@@ -29,6 +29,7 @@ import { warnOfSwitchedVolumes } from './volume-changes.ts';
 import { manifestsOf, objectsOfService } from '../translate/translate.ts';
 import { readClusterRoutes } from './cluster-routes.ts';
 import { recordInputs } from './service-inputs.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 /** A user whose role is bound in the namespace may not read the Namespace itself. */
 export const hasNamespace = (objects: ProjectObjects): Promise<boolean> =>
@@ -48,6 +49,9 @@ export interface PlanRequest {
   readonly deletesVolumes: boolean;
   /** The keys of the services that run again even if they are unchanged. */
   readonly forced: readonly string[];
+  /** Nothing is asked or changed. */
+  readonly isPreview?: true;
+  readonly isRollback?: true;
 }
 
 export interface ShownPlan {
@@ -60,13 +64,17 @@ export interface ShownPlan {
 export async function showPlan(
   objects: ProjectObjects,
   app: Application,
-  { deletesVolumes, forced }: PlanRequest,
+  { deletesVolumes, forced, isPreview, isRollback }: PlanRequest,
   terminal: Terminal,
 ): Promise<ShownPlan> {
   objects.prefetch();
   const [plan, routes] = await Promise.all([
     hasNamespace(objects).then((exists) =>
-      planDeployment(objects, app, { deletesVolumes, hasNamespace: exists }),
+      planDeployment(objects, app, {
+        deletesVolumes,
+        hasNamespace: exists,
+        terminal: isPreview ? undefined : terminal,
+      }),
     ),
     readClusterRoutes(objects, app),
   ]);
@@ -78,7 +86,7 @@ export async function showPlan(
       `The file no longer has ${claimText(claim)}. It stays until you deploy with --delete-volumes.\n`,
     );
   warnOfSwitchedVolumes(app, plan, terminal);
-  checkRestrictions(plan, app, terminal);
+  checkRestrictions(plan, app, terminal, isRollback);
   checkHosts(routes, app);
   checkPorts(routes, app, plan);
   await checkExternals(objects, app, plan);
@@ -112,12 +120,18 @@ export async function carryOut(
   // A quota may allow no further ConfigMap or Secret.
   await recordVersion(objects, app, images, origin).catch((error: unknown) => {
     terminal.err(
-      `Warning: this version is missing from \`skein compose history\`: ${asFailure(error).message}\n`,
+      warningLine(
+        'not-recorded',
+        `this version is missing from \`skein compose history\`: ${asFailure(error).message}`,
+      ),
     );
   });
   await recordInputs(objects, app.services).catch((error: unknown) => {
     terminal.err(
-      `Warning: the next release of Skein may restart these services, because their inputs were not recorded: ${asFailure(error).message}\n`,
+      warningLine(
+        'not-recorded',
+        `the next release of Skein may restart these services, because their inputs were not recorded: ${asFailure(error).message}`,
+      ),
     );
   });
   const remaining = [...app.services.map(({ name }) => name), ...app.inactiveServices];

@@ -17,6 +17,7 @@ import type { AppService, DataFolder, KubeObject } from '../translate/context.ts
 import { mountSetting } from '../translate/extension.ts';
 import { folderOwner } from './folder-owner.ts';
 import type { ProjectObjects } from './project-objects.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 /** Only a recorded success counts: whatever else has happened to the claim, its copy is still due. */
 export const isCopyDue = (claim: KubeObject | undefined): boolean =>
@@ -75,7 +76,7 @@ export async function copyFolder(
   const { read, sizeBytes, lacksOwners } = folderSource(path, shown);
   const { owner, warning } =
     lacksOwners === true ? await folderOwner(objects, services, claim, interrupted) : {};
-  if (warning !== undefined) terminal?.err(`Warning: ${warning}\n`);
+  if (warning !== undefined) terminal?.err(warningLine('volume-content', warning));
   await withTransferPod({ client, namespace, claim, interrupted, placement }, async (pod) => {
     if (await hasFiles(pod))
       throw refused(

@@ -31,7 +31,8 @@ async function imageUser(
   );
 }
 
-async function userOf(
+/** The user as whom the service's container starts. */
+export async function containerUserOf(
   objects: ProjectObjects,
   service: AppService,
   signal: AbortSignal,
@@ -66,7 +67,7 @@ export async function folderOwner(
   for (const service of services.filter(({ claims }) =>
     claims.some((one) => one.claim === claim),
   )) {
-    const user = await userOf(objects, service, signal);
+    const user = await containerUserOf(objects, service, signal);
     const writes = writesTo(templateOf(service.workload).spec!, claim);
     if (user.uid !== 0) users.push({ ...user, key: service.key, writes });
   }

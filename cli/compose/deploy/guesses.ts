@@ -7,6 +7,7 @@ import { revisionOf, templateOf } from '../translate/pod-template.ts';
 import type { Plan } from './plan.ts';
 import { hasRolledOut } from './progress.ts';
 import type { Rollout } from './rollout-state.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 const portOf = ({ workload }: AppService): number | string | undefined =>
   templateOf(workload).spec!.containers[0]!.readinessProbe?.tcpSocket?.port;
@@ -48,5 +49,5 @@ export async function giveUpGuess(
     guess === 'ends'
       ? 'has not exited. It keeps running, but is not restarted if it fails or its machine is drained'
       : `runs, but has not opened port ${portOf(service)}`;
-  terminal.err(`Warning: ${key} ${fact}. ${guessRemedy(service)}.\n`);
+  terminal.err(warningLine('guessed-role', `${key} ${fact}. ${guessRemedy(service)}.`));
 }

@@ -4,27 +4,55 @@ import { asFailure, isForbidden, refused } from '../../shell/failure.ts';
 import type { AppService } from '../translate/context.ts';
 import { templateOf } from '../translate/pod-template.ts';
 import type { ProjectObjects } from './project-objects.ts';
+import { baselineViolations, privilegedCommand, ENFORCE_LABEL } from '../../../actors/index.ts';
+import type { Terminal } from '../../shell/terminal.ts';
+import { confirm } from '../../shell/confirmation.ts';
+import { isAdministrator } from '../../client/access-review.ts';
 
-/** The API accepts a workload whose pods Pod Security refuses, so the check asks about a pod. */
-export async function checkHostPaths(
+/** The API accepts a workload whose pods a label refuses, so the check asks about a pod. */
+async function isRefused(
   objects: ProjectObjects,
-  { key, name, workload, binds }: AppService,
-): Promise<void> {
-  const paths = binds.filter(({ machine }) => machine !== undefined).map(({ path }) => path);
-  if (paths.length === 0) return;
-  const { namespace } = objects;
+  { name, workload }: AppService,
+): Promise<boolean> {
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name: `${name}-check` },
     spec: { ...templateOf(workload).spec },
   };
-  await objects.dryRun(pod).catch((error: unknown) => {
+  return objects.dryRun(pod).then(
+    () => false,
     // Any other obstacle is left to the rollout, which diagnoses it.
-    if (!asFailure(error).message.includes('violates PodSecurity')) return;
+    (error: unknown) => asFailure(error).message.includes('violates PodSecurity'),
+  );
+}
+
+/**
+ * Refuses a service that needs more than its namespace's Pod Security level allows. With a terminal, a cluster
+ * administrator is offered to raise the level.
+ */
+export async function checkMachineAccess(
+  objects: ProjectObjects,
+  service: AppService,
+  terminal?: Terminal,
+): Promise<void> {
+  const violations = baselineViolations(service.workload);
+  if (violations.length === 0 || !(await isRefused(objects, service))) return;
+  const { namespace, api } = objects;
+  const paths = service.binds.flatMap(({ machine, path }) => (machine === undefined ? [] : path));
+  const needs = violations.map(({ reason, detail }) =>
+    reason === 'hostPath volumes' && paths.length > 0
+      ? `${paths.join(', ')} of its machine`
+      : `${reason} (${detail})`,
+  );
+  const facts = `${service.key} needs ${needs.join(', ')}, which the Pod Security level of namespace ${namespace} forbids.`;
+  if (terminal?.isInteractive !== true || !(await isAdministrator(objects.client)))
     throw refused(
-      `${key} uses ${paths.join(', ')} of its machine, which the Pod Security level of namespace ${namespace} forbids. An administrator can allow it, and so give the namespace's users control of all machines: skein label namespace ${namespace} --overwrite pod-security.kubernetes.io/enforce=privileged`,
+      `${facts} Nothing was changed. A cluster administrator can let the namespace's pods control their machines: ${privilegedCommand(namespace)}`,
     );
+  await confirm(terminal, `${facts} Let its pods control their machines? Type yes to continue: `);
+  await api.namespaces.patch(namespace, {
+    metadata: { labels: { [ENFORCE_LABEL]: 'privileged' } },
   });
 }
 

@@ -31,6 +31,7 @@ import {
   storedLogins,
   storeLogin,
 } from './registry-login.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 const PULLS_LIMIT = 6;
 /** A pod's status has only the text of the registry's response. */
@@ -145,7 +146,10 @@ async function offerLogin(
   const lifetime = loginLifetime(login);
   if (lifetime !== undefined)
     terminal.err(
-      `Warning: the login for ${server} expires ${lifetime}. After that, only machines that have an image can supply it. Give the machines a credential provider, or use a lasting token: see "Private images" in docs/guides/images.md.\n`,
+      warningLine(
+        'login-expires',
+        `the login for ${server} expires ${lifetime}. After that, only machines that have an image can supply it. Give the machines a credential provider, or use a lasting token: see "Private images" in docs/guides/images.md.`,
+      ),
     );
   return 'stored';
 }
@@ -242,7 +246,10 @@ export async function resolveImages(
     else if (found?.type === 'unknown') {
       unknown.set(source, { name: source, isUnexamined: true });
       terminal.err(
-        `Warning: ${source} could not be examined, so its replicas may run different digests, and data in its VOLUMEs is not kept: ${visible(found.why)}\n`,
+        warningLine(
+          'image-unexamined',
+          `${source} could not be examined, so its replicas may run different digests: ${visible(found.why)}`,
+        ),
       );
     }
   }

@@ -15,6 +15,7 @@ import { inStartOrder } from '../translate/translate.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { makeScratchDirectory } from '../../shell/scratch-directory.ts';
 import { lastBuildKey, readKnownImages, rememberImages, type KnownImage } from './known-images.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 /** The domain `.invalid` is reserved, so no registry can ever supply an image of this name. */
 const BUILT_DOMAIN = 'skein.invalid';
@@ -116,7 +117,7 @@ export async function buildImages(
     terminal.out(
       `built ${key} (${layers.length} ${layers.length === 1 ? 'layer' : 'layers'}, ${count} sent)\n`,
     );
-    if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
+    if (warning !== undefined) terminal.err(warningLine('image-reach', warning));
     const { contents, ...known } = image;
     images.set(key, known);
     entries.set(known.name, record.get(known.name) ?? known);

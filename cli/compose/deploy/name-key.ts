@@ -15,7 +15,9 @@ export async function readNameKey({ objects, terminal }: ProjectContext): Promis
 }
 
 /** Call it with the project's lock and before the translation, so that an interrupted deployment keeps its names. */
-export async function storeNameKey(context: ProjectContext): Promise<void> {
+export async function storeNameKey(context: ProjectContext): Promise<string> {
   const { objects } = context;
-  await writeRecord(objects, recordMetadata(objects, 'name-key'), await readNameKey(context));
+  const key = await readNameKey(context);
+  await writeRecord(objects, recordMetadata(objects, 'name-key'), key);
+  return key;
 }

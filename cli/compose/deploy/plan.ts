@@ -10,12 +10,13 @@ import { SERVICE_LABEL } from '../translate/names.ts';
 import { idOf, objectsOfService } from '../translate/translate.ts';
 import { revisionOf, templateOf } from '../translate/pod-template.ts';
 import { checkFolder, isCopyDue } from './folder-copies.ts';
-import { checkHostPaths, checkMachine } from './host-access.ts';
+import { checkMachineAccess, checkMachine } from './host-access.ts';
 import { hasFailed } from './progress.ts';
 import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
 import { isStopped } from './stopping.ts';
 import { handoversOf, predecessorsOf } from './volume-handover.ts';
 import { mapConcurrently } from '../../../runtime/index.ts';
+import type { Terminal } from '../../shell/terminal.ts';
 
 const DRY_RUNS_LIMIT = 24;
 
@@ -71,6 +72,8 @@ export interface PlanOptions {
   readonly deletesVolumes: boolean;
   /** Without it, the API cannot check the objects. */
   readonly hasNamespace: boolean;
+  /** Where an administrator is asked to allow access to the machines. A preview has none. */
+  readonly terminal?: Terminal | undefined;
 }
 
 /** Whether a claim that no active service mounts may belong to an inactive one. */
@@ -85,10 +88,14 @@ function isStillDeclared(claim: KubeObject, app: Application): boolean {
 export async function planDeployment(
   objects: ProjectObjects,
   app: Application,
-  { deletesVolumes, hasNamespace }: PlanOptions,
+  { deletesVolumes, hasNamespace, terminal }: PlanOptions,
 ): Promise<Plan> {
   const wanted = [...app.claims, ...app.services.flatMap(objectsOfService)];
   const live = new Map((await objects.owned()).map((object) => [idOf(object), object]));
+  const running = new Set([...live.values()].filter(isWorkload).map(revisionOf));
+  for (const service of hasNamespace ? app.services : [])
+    if (!running.has(revisionOf(service.workload)))
+      await checkMachineAccess(objects, service, terminal);
   const outcomeOf = async (object: KubeObject): Promise<Outcome> => {
     const found = live.get(idOf(object));
     const name = `${object.kind} ${app.namespace}/${object.metadata.name}`;
@@ -116,7 +123,6 @@ export async function planDeployment(
   for (const service of app.services) {
     if (outcomes.get(idOf(service.workload)) === 'unchanged') continue;
     await checkMachine(objects, service);
-    if (hasNamespace) await checkHostPaths(objects, service);
   }
   for (const folder of app.folders ?? [])
     checkFolder(folder, live.get(idOf(folder.claim)), app.namespace);

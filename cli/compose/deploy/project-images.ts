@@ -18,6 +18,7 @@ import {
 } from './known-images.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { loginSecretName, storedLogins } from './registry-login.ts';
+import { containerUserOf } from './folder-owner.ts';
 
 /** By the key of the service. */
 export type ServiceImages = ReadonlyMap<string, ServiceImage>;
@@ -143,13 +144,21 @@ export async function addAccounts(
     const { key } = service;
     const image = images.get(key);
     const accounts = namedAccounts(project.model.services[key]!);
-    if (image === undefined || accounts.length === 0) continue;
+    const needsUser = service.needsImageUser && !project.model.services[key]!.user;
+    if (image === undefined || (accounts.length === 0 && !needsUser)) continue;
     const name = recordedNameOf(project, key, image);
     const known = (await readKnownImages(objects)).get(name);
-    if (known === undefined || accounts.every((one) => known.ids?.[one] !== undefined)) continue;
-    const found = await inTime((signal) => lookUpAccounts(objects, service, accounts, signal));
-    const ids = { ...known.ids, ...found };
-    await rememberImages(objects, new Map([[name, { ...known, ids }]]));
+    if (known === undefined) continue;
+    const lacksIds = accounts.some((one) => known.ids?.[one] === undefined);
+    const lacksUser = needsUser && known.uid === undefined;
+    const found =
+      lacksIds && (await inTime((signal) => lookUpAccounts(objects, service, accounts, signal)));
+    const user = lacksUser && (await inTime((signal) => containerUserOf(objects, service, signal)));
+    const added = {
+      ...(found && { ids: { ...known.ids, ...found } }),
+      ...(user && { uid: user.uid }),
+    };
+    if (found || user) await rememberImages(objects, new Map([[name, { ...known, ...added }]]));
   }
 }
 

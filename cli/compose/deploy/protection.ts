@@ -15,6 +15,7 @@ import type { Application } from '../translate/context.ts';
 import type { ProjectContext } from './project-objects.ts';
 import type { Session } from '../../client/session.ts';
 import { gapsText, printProtection, type Survival } from '../../storage/protection-text.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 /** Before the rollout, so that new claims get the goal's class at once. Throws if the cluster cannot meet a new goal. */
 export async function prepareProtection(
@@ -68,7 +69,10 @@ export async function finishProtection(
     const { prerequisites, storedGoal } = await survivalOf(objects.client, { namespace, survive });
     if (storedGoal === survive && prerequisites.length > 0)
       return terminal.err(
-        `Warning: ${namespace} would not survive the loss of a ${survive} now:\n${gapsText(prerequisites)}`,
+        warningLine(
+          'protection-gap',
+          `${namespace} would not survive the loss of a ${survive} now:\n${gapsText(prerequisites)}`.trimEnd(),
+        ),
       );
     // The project may name another context than the command line.
     const context = { ...session, client: objects.client, terminal };

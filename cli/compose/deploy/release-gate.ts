@@ -4,6 +4,7 @@ import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { cleanUp } from '../../client/waiting.ts';
 import type { AppService, KubeObject } from '../translate/context.ts';
 import type { Rollout, Tracked, TrackedService } from './rollout-state.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 /** A DaemonSet cannot be paused, but its rollout waits for this `minReadySeconds`. */
 const TEN_YEARS_SECONDS = 315_360_000;
@@ -43,7 +44,10 @@ export async function advanceCheck(
   }
   if (state.type === 'failed') {
     terminal.err(
-      `Warning: ${service.key} stays because of \`failure_action: continue\`, although ${state.reason}.\n`,
+      warningLine(
+        'optional-service',
+        `${service.key} stays because of \`failure_action: continue\`, although ${state.reason}.`,
+      ),
     );
     own.check = undefined;
   } else if (state.type === 'passed' && isRolledOut) {
@@ -51,7 +55,10 @@ export async function advanceCheck(
     terminal.out(`checked ${service.key}: ${state.text}\n`);
     if (state.isDoubtful)
       terminal.err(
-        `Warning: the new version of ${service.key} may fail more requests, but too few came to be sure.\n`,
+        warningLine(
+          'few-requests',
+          `the new version of ${service.key} may fail more requests, but too few came to be sure.`,
+        ),
       );
     return;
   }

@@ -12,6 +12,7 @@ import { isClaim, isUpload, serviceNameOf } from './plan.ts';
 import type { ProjectObjects, ProjectContext } from './project-objects.ts';
 import { readVersions } from './versions.ts';
 import { waitOptionally } from './optional-wait.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 /** The kinds with pod templates, including the earlier revisions that `skein rollout undo` returns to. */
 const TEMPLATE_KINDS = [
@@ -43,7 +44,10 @@ export async function awaitStoppedPods(context: ProjectContext): Promise<void> {
     throw refused('Interrupted. The services are removed, and their pods are still stopping.');
   if (pods.length > 0)
     terminal.err(
-      `Warning: some pods are still stopping, and keep their volumes until \`skein get pods -n ${objects.namespace}\` no longer lists them.\n`,
+      warningLine(
+        'leftover-pod',
+        `some pods are still stopping, and keep their volumes until \`skein get pods -n ${objects.namespace}\` no longer lists them.`,
+      ),
     );
 }
 

@@ -17,6 +17,7 @@ import { confirm } from '../../shell/confirmation.ts';
 import { refused } from '../../shell/failure.ts';
 import type { ComposeProject } from '../project.ts';
 import type { Terminal } from '../../shell/terminal.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 export interface RollbackOptions {
   readonly project: ComposeProject;
@@ -45,7 +46,7 @@ async function confirmDowngrade(
   if (keys.length === 0) return;
   const risk = `Volumes keep their data, which the earlier image of ${keys.join(', ')} may not read.`;
   if (terminal.isInteractive) await confirm(terminal, `${risk} Type yes to continue: `);
-  else terminal.err(`Warning: ${risk}\n`);
+  else terminal.err(warningLine('data-stays', risk));
 }
 
 async function checkClaims(
@@ -91,7 +92,7 @@ export async function rollBackProject(
     const { plan, reruns } = await showPlan(
       objects,
       app,
-      { deletesVolumes: false, forced: [] },
+      { deletesVolumes: false, forced: [], isRollback: true },
       terminal,
     );
     if (isDryRun) return;

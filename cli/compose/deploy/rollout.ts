@@ -46,6 +46,7 @@ import {
   type RunningRollout,
 } from './rollout-state.ts';
 import { withoutStrayVariables } from './reruns.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 /** After this long, a wait for a task that may never end says so. */
 const QUIET_WAIT_MS = 30_000;
@@ -225,7 +226,9 @@ async function runServices(
             ? `${progress.reason}. ${guessRemedy(service)}`
             : progress.reason;
         if (isOptional(app, service.name))
-          terminal.err(`Warning: going on without ${service.key}: ${reason}.\n`);
+          terminal.err(
+            warningLine('optional-service', `going on without ${service.key}: ${reason}.`),
+          );
         else if (isUncompared === true) earlier ??= { service, reason, earlier: WAS_UNCHECKED };
         else if (hasFailedBefore(rollout, service))
           earlier ??= { service, reason, earlier: WAS_DOWN };
@@ -299,7 +302,7 @@ async function prepare(rollout: Rollout, signal: AbortSignal): Promise<void> {
     await pullImages(objects, app, plan, signal);
     await applyChanged(rollout, app.claims);
     for (const warning of await prepareVolumes(objects, app, plan, signal, terminal))
-      terminal.err(`Warning: ${warning}\n`);
+      terminal.err(warningLine('volume-content', warning));
   } catch (error) {
     if (terminal.interrupted.aborted) throw refused('Interrupted. No service was changed.');
     if (!signal.aborted) throw error;

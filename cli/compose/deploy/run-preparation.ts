@@ -31,6 +31,7 @@ import { checked, clusterTranslator, draftOf, translatorFor } from './translatio
 import { rollOut } from './rollout.ts';
 import { confirmEmptyVolumes, replacedVolumes } from './volume-changes.ts';
 import { prepareVolumes } from './volume-content.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 export interface RunNeeds {
   /** The service and its dependencies. */
@@ -146,7 +147,7 @@ async function createVolumes(
   const warnings = await withDeadline(objects.client, terminal.interrupted, timeoutMs, (signal) =>
     prepareVolumes(objects, app, plan, signal, terminal),
   );
-  for (const warning of warnings) terminal.err(`Warning: ${warning}\n`);
+  for (const warning of warnings) terminal.err(warningLine('volume-content', warning));
 }
 
 export async function prepareRun(

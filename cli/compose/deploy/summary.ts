@@ -18,6 +18,7 @@ import { templateOf } from '../translate/pod-template.ts';
 import { servicePortUrls } from '../../output/route-urls.ts';
 import { addedSettingsWarning } from './added-settings.ts';
 import { waitOptionally } from './optional-wait.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 /** The time that a route has to get an address, and then its first certificate. */
 const ROUTE_TIMEOUT_MS = 30_000;
@@ -159,7 +160,7 @@ async function rowOf(
     live && addedSettingsWarning(key, workload, live),
   ];
   for (const warning of warnings)
-    if (warning !== undefined) rollout.terminal.err(`Warning: ${warning}\n`);
+    if (warning !== undefined) rollout.terminal.err(warningLine('service-state', warning));
   const own = routes.filter((route) => service.routes.some((one) => idOf(one) === idOf(route)));
   const state = stateText(live ?? workload);
   const shown = own.flatMap((route) => {
@@ -229,7 +230,7 @@ export async function printSummary(rollout: Rollout): Promise<readonly ServiceRe
   const rows = await Promise.all(app.services.map((service) => rowOf(rollout, service, served)));
   terminal.out(formatTable(rows.map(({ row }) => row)));
   for (const warning of new Set(warnings))
-    if (warning !== undefined) terminal.err(`Warning: ${warning}\n`);
+    if (warning !== undefined) terminal.err(warningLine('no-certificate', warning));
   const unserved = routes.filter((route) => !served.includes(route));
   for (const route of unserved) {
     for (const finding of await findingsAbout(rollout, route))

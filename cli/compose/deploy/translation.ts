@@ -13,6 +13,8 @@ import type { ProjectContext } from './project-objects.ts';
 import { refused, unlessUnavailable } from '../../shell/failure.ts';
 import type { Terminal } from '../../shell/terminal.ts';
 import { readRecordedServices } from './service-inputs.ts';
+import { checkFirstIsolation } from './isolation-check.ts';
+import { warningLine, codedWarningLine } from '../../shell/warnings.ts';
 
 export const translatorFor =
   (
@@ -28,25 +30,30 @@ export async function clusterTranslator(
   { objects, terminal }: ProjectContext,
   { model }: ComposeProject,
   recreated?: readonly string[],
+  getNameKey: typeof readNameKey = readNameKey,
 ): Promise<Translate> {
   const [deployed, recorded, nameKey, network] = await Promise.all([
     objects.owned(),
     readRecordedServices(objects),
-    readNameKey({ objects, terminal }),
+    getNameKey({ objects, terminal }),
     isIsolated(model) ? unlessUnavailable(objects.api.networks.get(ZONE_SETTINGS)) : undefined,
   ]);
-  // The role `edit` may not read the ranges.
+  await checkFirstIsolation(objects, model, deployed);
+  // In a zone of 0.5.0, the role `edit` may not read the ranges.
   const podRanges = network?.spec.pods ?? podRangesIn(deployed);
   if (isIsolated(model) && podRanges === undefined)
     terminal.err(
-      "Warning: x-skein.isolate keeps other projects out, but lets this one connect to them: you may not read the cluster's address ranges. One deployment by an administrator corrects that.\n",
+      warningLine(
+        'one-way-isolation',
+        "no other project can connect to this one, but it can connect to pods that are not isolated: you may not read the cluster's address ranges.",
+      ),
     );
   return translatorFor(objects.namespace, deployed, { recorded, recreated, podRanges, nameKey });
 }
 
 /** Prints the warnings, and throws if a key cannot be honoured. */
 export function checked(terminal: Terminal, app: Application): Application {
-  for (const warning of app.warnings) terminal.err(`Warning: ${visible(warning)}\n`);
+  for (const warning of app.warnings) terminal.err(codedWarningLine(visible(warning)));
   if (app.errors.length > 0) throw refused(app.errors.map(visible).join('\n'));
   return app;
 }

@@ -9,6 +9,7 @@ import type { KnownImage, KnownImages } from './known-images.ts';
 import { isUpload } from './plan.ts';
 import { lastAppliedOf, type ProjectObjects } from './project-objects.ts';
 import { readRecords, recordMetadata, writeRecord } from './project-records.ts';
+import { isolates } from '../translate/networks.ts';
 
 /** Rollbacks do not count, and as many of them are kept besides. */
 const VERSIONS_LIMIT = 5;
@@ -127,6 +128,19 @@ export function previousVersion(
   return versions.findLast(({ number }) => number < originalNumber(last));
 }
 
+/** A version from before the project was isolated must not open it. */
+function keepIsolation(
+  prerequisites: readonly KubeObject[],
+  policy: KubeObject | undefined,
+): readonly KubeObject[] {
+  if (policy === undefined || !isolates(policy) || prerequisites.some(isolates))
+    return prerequisites;
+  return [
+    ...prerequisites.filter(({ kind }) => kind !== policy.kind),
+    lastAppliedOf(policy) ?? policy,
+  ];
+}
+
 /**
  * The application that returns the project to `version`. One-shot services are left as they are: an old migration may
  * not know the present schema. `owned` are the project's objects, and `current` is its last version.
@@ -154,7 +168,10 @@ export function applicationAt(
     namespace,
     services: lasting.map((service) => ({
       ...service,
-      prerequisites: service.prerequisites.map(restore),
+      prerequisites: keepIsolation(
+        service.prerequisites.map(restore),
+        live.get(`NetworkPolicy/${service.name}`),
+      ),
       dependencies: service.dependencies.filter(({ name }) => isLasting(name)),
     })),
     claims: [],

@@ -9,6 +9,7 @@ import { idOf } from '../translate/translate.ts';
 import { templateOf } from '../translate/pod-template.ts';
 import { isClaim, isWorkload, serviceNameOf, type Plan } from './plan.ts';
 import type { ProjectObjects } from './project-objects.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 /** On a claim that has outlasted its services: where they mounted it, as `SERVICE:PATH` lines. */
 const MOUNTED_AT = 'skein.dev/compose-mounted-at';
@@ -110,7 +111,10 @@ export function warnOfSwitchedVolumes(
   for (const { service, path, claim, former } of changedMounts(app, plan, before))
     if (plan.live.has(`PersistentVolumeClaim/${claim}`))
       terminal.err(
-        `Warning: ${service} gets the existing volume ${claim} at ${path}. Its present data stays in volume ${former}.\n`,
+        warningLine(
+          'data-stays',
+          `${service} gets the existing volume ${claim} at ${path}. Its present data stays in volume ${former}.`,
+        ),
       );
 }
 

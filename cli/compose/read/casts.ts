@@ -64,7 +64,11 @@ const toArguments: Cast = (node, diagnostics, path) => {
   }
   if (split.dropped !== '') {
     const fault = `is not run by a shell, so "${split.dropped}" is dropped`;
-    diagnostics.warn(node.at, `${subject} ${fault}. Write sh -c '…' to run all of it.`);
+    diagnostics.warn(
+      'command-cut',
+      node.at,
+      `${subject} ${fault}. Write sh -c '…' to run all of it.`,
+    );
   }
   return treeOf(node.at, split.words);
 };

@@ -2,10 +2,11 @@
 
 import { refused } from '../../shell/failure.ts';
 import type { KeyPath } from '../project.ts';
+import { type WarningCode, withCode } from '../../shell/warnings.ts';
 
 export interface Diagnostics {
   readonly warnings: ReadonlySet<string>;
-  readonly warn: (at: string, message: string) => void;
+  readonly warn: (code: WarningCode, at: string, message: string) => void;
   readonly error: (at: string, message: string) => void;
   /** Throws this error together with the earlier ones, when reading cannot go on. */
   readonly fatal: (at: string, message: string) => never;
@@ -19,7 +20,7 @@ export function createDiagnostics(): Diagnostics {
   const failure = (): Error => refused([...errors].join('\n'));
   return {
     warnings,
-    warn: (at, message) => void warnings.add(`${at}: ${message}`),
+    warn: (code, at, message) => void warnings.add(withCode(code, `${at}: ${message}`)),
     error: (at, message) => void errors.add(`${at}: ${message}`),
     fatal: (at, message) => {
       errors.add(`${at}: ${message}`);

@@ -56,7 +56,11 @@ function findFirst(reader: Reader, directory: string, names: readonly string[]):
   const found = names.map((name) => join(directory, name)).filter((file) => reader.readFile(file));
   for (const ignored of found.slice(1)) {
     const why = `this file is ignored, because ${basename(found[0]!)} takes precedence`;
-    reader.warn(`${nameOf(reader, ignored)}:1`, `${why}. Remove one, or choose with -f.`);
+    reader.warn(
+      'file-ignored',
+      `${nameOf(reader, ignored)}:1`,
+      `${why}. Remove one, or choose with -f.`,
+    );
   }
   return found.slice(0, 1);
 }

@@ -5,6 +5,7 @@ import { decodeText, findPasteFault, readYamlTrees } from '../../../runtime/inde
 import type { YamlNode } from '../../../runtime/index.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { isMap } from './tree.ts';
+import type { Substitutions } from './interpolation.ts';
 
 export interface Reader extends Diagnostics {
   /** The working directory, to which messages make file names relative. */
@@ -12,6 +13,7 @@ export interface Reader extends Diagnostics {
   readonly home: string | undefined;
   /** Collects the values of the secrets and configs that included projects take from their variables. */
   readonly includedValues?: Map<string, string>;
+  readonly substitutions?: Substitutions;
   readonly readFile: (absolutePath: string) => Uint8Array | undefined;
 }
 
@@ -26,6 +28,7 @@ function decode(reader: Reader, file: string, bytes: Uint8Array): string {
   const legacy = new TextDecoder('windows-1252').decode(bytes, { stream: true });
   const line = legacy.slice(0, legacy.search(/\P{ASCII}/u)).split(/\r\n?|\n/).length;
   reader.warn(
+    'file-encoding',
     `${name}:${line}`,
     'the file is not UTF-8, and is read as Windows-1252. If it has another encoding, save it as UTF-8.',
   );

@@ -7,6 +7,9 @@ import { mapChildren } from './tree.ts';
 export type Variables = ReadonlyMap<string, string>;
 export type Lookup = (name: string) => string | undefined;
 
+/** The values of the variables that each line has read, by `FILE:LINE`. */
+export type Substitutions = Map<string, Set<string>>;
+
 interface Scope {
   readonly lookup: Lookup;
   readonly at: string;
@@ -36,7 +39,11 @@ function evaluate(name: string, operator: string, operand: string, scope: Scope)
   const remedy = 'Set it in .env or in the shell';
   if (operator === '') {
     const literal = 'or write $$ for a literal $';
-    diagnostics.warn(at, `the variable ${name} is not set, so it is empty. ${remedy}, ${literal}.`);
+    diagnostics.warn(
+      'variable-unset',
+      at,
+      `the variable ${name} is not set, so it is empty. ${remedy}, ${literal}.`,
+    );
   } else {
     const reason = operand === '' ? '' : ` (${interpolate(operand, scope)})`;
     diagnostics.error(at, `the required variable ${name} has no value${reason}. ${remedy}.`);
@@ -75,11 +82,16 @@ export function interpolate(text: string, scope: Scope): string {
 export function interpolateTree(
   node: YamlNode,
   variables: Variables,
-  diagnostics: Diagnostics,
+  reader: Diagnostics & { readonly substitutions?: Substitutions },
 ): YamlNode {
   if (node.tag === '!reset') return node;
   if (typeof node.value !== 'string')
-    return mapChildren(node, (value) => interpolateTree(value, variables, diagnostics));
-  const lookup: Lookup = (name) => variables.get(name);
-  return { ...node, value: interpolate(node.value, { lookup, at: node.at, diagnostics }) };
+    return mapChildren(node, (value) => interpolateTree(value, variables, reader));
+  const lookup: Lookup = (name) => {
+    const value = variables.get(name);
+    if (value && name !== 'COMPOSE_PROJECT_NAME')
+      reader.substitutions?.getOrInsertComputed(node.at, () => new Set()).add(value);
+    return value;
+  };
+  return { ...node, value: interpolate(node.value, { lookup, at: node.at, diagnostics: reader }) };
 }

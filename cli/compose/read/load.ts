@@ -133,7 +133,8 @@ function loadIncluded(
 function resolveDocument(reader: Reader, document: Document, chain: readonly string[]): YamlNode {
   let { root } = document;
   const version = child(root, 'version');
-  if (version) reader.warn(version.at, '"version" is obsolete and ignored. Remove it.');
+  if (version)
+    reader.warn('obsolete-key', version.at, '"version" is obsolete and ignored. Remove it.');
   const includes = child(root, 'include');
   if (includes) {
     // The key is gone by the time the merged project is validated.

@@ -109,7 +109,11 @@ const expandMount: Expansion = (node, diagnostics) => {
   let mount = node;
   if (typeof node.value === 'string') {
     const parsed = parseMount(node.value, (option) =>
-      diagnostics.warn(node.at, `the mount option "${option}" is unknown and ignored. Remove it.`),
+      diagnostics.warn(
+        'no-effect',
+        node.at,
+        `the mount option "${option}" is unknown and ignored. Remove it.`,
+      ),
     );
     if (parsed === undefined) {
       const why = `"${node.value}" is not a valid volume. Write [SOURCE:]TARGET[:OPTIONS].`;
@@ -142,7 +146,7 @@ const expandExternal: Expansion = (node, diagnostics, path) => {
   if (name === undefined) return expanded;
   const remedy = 'Write "name" beside "external: true".';
   const subject = `${formatPath(path)}.external.name`;
-  diagnostics.warn(name.at, `${subject} is deprecated. ${remedy}`);
+  diagnostics.warn('obsolete-key', name.at, `${subject} is deprecated. ${remedy}`);
   if ((textOf(node, 'name') ?? name.value) !== name.value)
     diagnostics.error(name.at, `${subject} contradicts "name". ${remedy}`);
   return withEntry(expanded, 'name', name);

@@ -15,10 +15,17 @@ import { loadProject } from './load.ts';
 import { checkSchema } from './schema.ts';
 import { dropUnusedResources, selectProfiles, selectServices } from './selection.ts';
 import { readServiceFiles } from './service-files.ts';
-import { child, entriesOf, locate, textOf, withoutEntry } from './tree.ts';
+import { child, entriesOf, locate, textOf, withoutEntry, itemsOf } from './tree.ts';
 import { castBeforeSchema, castValues } from './casts.ts';
 
 export type { ProjectRequest } from './discovery.ts';
+
+/** Where a value and all its parts were written. */
+function linesOf(node: YamlNode | undefined): readonly string[] {
+  if (node === undefined) return [];
+  const parts = [...itemsOf(node), ...entriesOf(node).map(([, value]) => value)];
+  return [node.at, ...parts.flatMap(linesOf)];
+}
 
 /** The project with the services of all profiles. */
 function readWhole(reader: Reader, source: ProjectSource, name: string): YamlNode {
@@ -48,6 +55,7 @@ export function readProject(
     directory,
     home,
     readFile,
+    substitutions: new Map(),
     ...(request.resolvesIncludedSecrets === true && { includedValues: new Map() }),
   };
   const source = discoverProject(reader, request);
@@ -85,6 +93,8 @@ export function readProject(
     ),
     environment: Object.fromEntries(variables),
     locate: (path) => locate(child(active, ...path.slice(0, 2)) ? active : whole, path),
+    variablesAt: (path) =>
+      linesOf(child(active, ...path)).flatMap((at) => [...(reader.substitutions?.get(at) ?? [])]),
     warnings: [...reader.warnings],
   };
 }

@@ -45,6 +45,12 @@ export function imageVolumes(
     ),
   ]);
   const at = [service.build === undefined ? 'image' : 'build'];
+  const isNew = deployedWorkloads(context).length === 0;
+  if (images.get(key)?.isUnexamined && isNew && extension.mounts === undefined)
+    context.error(
+      at,
+      `could not be examined, so the data in its VOLUMEs would be lost. Name each with ${mountSetting('PATH', 'data')}, or write \`mounts: {}\` if it has none`,
+    );
   return [...paths]
     .filter((path) => !taken.map(containerPath).includes(path))
     .toSorted()
@@ -67,9 +73,9 @@ export function anonymousMount(
   const volume = `has an anonymous volume at ${path}`;
   const concurrency = concurrencyOf(context);
   if (setting === undefined && concurrency !== undefined) {
-    context.warn(
+    context.error(
       at,
-      `${volume}, whose files are lost whenever a container ends, because ${concurrency.reason}. Name the volume to share it, or accept that with ${mountSetting(path, 'temporary')}`,
+      `${volume}, whose files would be lost whenever a container ends, because ${concurrency.reason}. Name the volume to share it, or accept that with ${mountSetting(path, 'temporary')}`,
     );
     return temporary;
   }
@@ -83,6 +89,7 @@ export function anonymousMount(
     );
   if (isAdded && setting === undefined && update === 'none') {
     context.warn(
+      'files-in-container',
       at,
       `${volume}, whose files are still in the deployed container, and are lost when it ends. Save them with \`skein cp\`. It gets a claim with its next update, or with ${mountSetting(path, 'data')}`,
     );

@@ -52,12 +52,17 @@ function configMount(bind: Bind): Mounted | undefined {
     : context.readPath(source);
   const empty = { source: { emptyDir: {} }, mount: { mountPath: mount.target, readOnly: true } };
   if (TIME_ZONE_FILES.has(source) && content.type !== 'file') {
-    context.warn(at, `is left out: this computer has no ${source}. Set TZ in \`environment\``);
+    context.warn(
+      'no-time-zone',
+      at,
+      `is left out: this computer has no ${source}. Set TZ in \`environment\``,
+    );
     return undefined;
   }
   // A deployment from an incomplete checkout must not take the configuration away from a running service.
   if (content.type === 'missing' && mount.bind?.create_host_path !== false && !wasUploaded(bind)) {
     context.warn(
+      'empty-mount',
       at,
       `mounts ${shown}, which does not exist, so ${mount.target} is an empty folder, as under Docker. Create it, or remove the mount`,
     );
@@ -71,14 +76,12 @@ function configMount(bind: Bind): Mounted | undefined {
     const forData =
       content.type === 'file' ? 'mount its folder' : `set ${mountSetting(mount.target, 'data')}`;
     const named = shown === '.' ? "the project's folder" : shown;
-    context.warn(at, `mounts a read-only copy of ${named}. Add \`:ro\`; for data, ${forData}`);
-  }
-  const hidden = content.files.find(({ isPrivate }) => isPrivate);
-  if (hidden !== undefined)
     context.warn(
+      'read-only-copy',
       at,
-      `has the private file ${hidden.path}, whose copy belongs to root and is readable by every user of the container. If a program refuses that, mount the file under \`secrets\`, with \`mode: 0400\``,
+      `mounts a read-only copy of ${named}. Add \`:ro\`; for data, ${forData}`,
     );
+  }
   if (content.files.length === 0) return empty;
   return { ...uploadedMount(context, content, mount.target), bind: { path: shown } };
 }
@@ -87,7 +90,7 @@ export function bindMount(bind: Bind, folders: readonly DataFolder[]): Mounted |
   const { context, source, mount, at, type } = bind;
   const shown = shownPath(context, source);
   if (isDockerSocket(mount) && type !== 'temporary') {
-    const report = type === 'host' ? context.warn : context.error;
+    const report = type === 'host' ? context.warn.bind(undefined, 'docker-socket') : context.error;
     report(at, `mounts ${shown}, but ${socketAdvice(context.service)}`);
     if (type !== 'host') return undefined;
   }
@@ -101,6 +104,7 @@ export function bindMount(bind: Bind, folders: readonly DataFolder[]): Mounted |
     // Later deployments copy nothing, and need not repeat this.
     if (type === undefined && !isDeployed(bind, folder))
       context.warn(
+        'folder-becomes-volume',
         at,
         `mounts ${shown}, which becomes a volume, and is not kept in sync. To share a machine's folder instead, set ${hostSetting(mount.target)}`,
       );
@@ -115,6 +119,7 @@ export function bindMount(bind: Bind, folders: readonly DataFolder[]): Mounted |
   }
   if (source === context.service.build?.context && mount.read_only !== true && type === undefined) {
     context.warn(
+      'source-mount',
       at,
       `is left out: it mounts the source code in ${shown}, which the Dockerfile must copy into the image. If it is configuration, add \`:ro\``,
     );

@@ -58,8 +58,8 @@ export function namedClaimOf(
       ['driver'],
       `${JSON.stringify(volume.driver)} is not supported: set ${EXTENSION}.storage_class`,
     );
-  const warn: Reporter['warn'] = (path, message) =>
-    reporter.warn(['volumes', key, ...path], message);
+  const warn: Reporter['warn'] = (code, path, message) =>
+    reporter.warn(code, ['volumes', key, ...path], message);
   if (volume.external === true || nfsSourceOf(volume, { warn, error }) !== undefined)
     return undefined;
   return claimOf(input, claimNameOf(input.project, key), settings);

@@ -13,12 +13,11 @@ import { compact, metadataOf } from './names.ts';
 import { declaredPorts } from './ports.ts';
 import { accountKey, numericId, type AccountFile } from './service-image.ts';
 import { gpuLimits } from './gpus.ts';
+import { shellWord } from '../../../actors/index.ts';
 
 /** Kubernetes would expand `$(NAME)` and `$$`. */
 export const literal = (text: string): string =>
   /\$[$(]/.test(text) ? text.replaceAll('$', '$$$$') : text;
-
-const shellWord = (word: string): string => `'${word.replaceAll("'", String.raw`'\''`)}'`;
 
 /** A number of bytes as a Kubernetes quantity. Zero and -1 mean that there is no limit. */
 export function quantityOf(bytes: string | undefined): string | undefined {
@@ -58,6 +57,7 @@ export function accountId(
   const shown = JSON.stringify(name);
   if (image === undefined)
     warn(
+      'dry-run',
       at,
       `names ${shown}, whose ID a dry run cannot look up in the image: the manifests lack it`,
     );

@@ -7,6 +7,7 @@ import type { ServiceExtension } from './extension.ts';
 import type { Handover, Route } from './route.ts';
 import type { ServiceImage } from './service-image.ts';
 import type { CommonSpec, CommonStatus } from '../../client/common-fields.ts';
+import type { WarningCode } from '../../shell/warnings.ts';
 
 export interface KubeObject {
   readonly apiVersion: string;
@@ -68,7 +69,7 @@ export interface TranslationInput {
 
 /** Reports a key that cannot be honoured. An error prevents the deployment. */
 export interface Reporter {
-  readonly warn: (path: KeyPath, message: string) => void;
+  readonly warn: (code: WarningCode, path: KeyPath, message: string) => void;
   readonly error: (path: KeyPath, message: string) => void;
 }
 
@@ -113,7 +114,7 @@ export interface BindUse {
   readonly path: string;
   /** The machine on which the path stays. */
   readonly machine?: string;
-  /** The ConfigMap or Secret into which it is uploaded, as `KIND/NAME`. */
+  /** The Secret into which it is uploaded, as `KIND/NAME`. */
   readonly upload?: string;
 }
 
@@ -121,11 +122,15 @@ export interface BindUse {
 export interface Mounted {
   readonly source: Omit<Volume, 'name'>;
   readonly mount: Omit<VolumeMount, 'name'>;
-  /** The ConfigMap, Secret or claim that exists for this mount alone. */
+  /** The Secret or claim that exists for this mount alone. */
   readonly object?: KubeObject;
   readonly claim?: ClaimMount;
   readonly bind?: Omit<BindUse, 'upload'>;
-  /** Paths in the container at which an upload has an empty folder, which a ConfigMap cannot hold. */
+  /** The user who owns the files of an upload, unless that is root. */
+  readonly owner?: number;
+  /** An upload has a private file, and the user of the image is not known yet. */
+  readonly needsImageUser?: true;
+  /** Paths in the container at which an upload has an empty folder, which a Secret cannot hold. */
   readonly emptyFolders?: readonly string[];
 }
 
@@ -156,6 +161,8 @@ export interface AppService {
   /** The claims of its anonymous volumes, which are among those of the application. */
   readonly anonymousClaims: readonly KubeObject[];
   readonly binds: readonly BindUse[];
+  /** It mounts a private file, and the user of its image is not known yet. */
+  readonly needsImageUser?: true;
   /** From `x-skein.machine`. */
   readonly machine: string | undefined;
   readonly dependencies: readonly Dependency[];

@@ -33,13 +33,18 @@ function reportSchedules({ service, project, warn, error }: ServiceContext): voi
         `is ${JSON.stringify(timezone)}, but must be a time zone such as Europe/Paris`,
       );
     if (concurrency === 'queue' && missed_fires === 'skip')
-      warn([...at, 'concurrency'], 'has no effect with `missed_fires: skip`');
+      warn('no-effect', [...at, 'concurrency'], 'has no effect with `missed_fires: skip`');
   }
   if (schedule.length > 1)
-    warn(['triggers', 'schedule'], 'has several entries, whose runs do not wait for each other');
+    warn(
+      'job-order',
+      ['triggers', 'schedule'],
+      'has several entries, whose runs do not wait for each other',
+    );
   for (const other of schedule.length === 0 ? [] : Object.keys(service.depends_on ?? {})) {
     if (project.model.services[other]?.triggers !== undefined)
       warn(
+        'job-order',
         ['depends_on', other],
         'runs first only with `skein compose run`, and not on the schedule',
       );

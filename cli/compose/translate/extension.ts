@@ -125,6 +125,7 @@ const SECTIONS = {
     max_body: bodySize.optional(),
     hold: hold.optional(),
     client_address: flag.optional(),
+    public: flag.optional(),
     job: flag.optional(),
     pull_secret: name.optional(),
     machine: name.optional(),

@@ -32,6 +32,7 @@ export function gpuLimits({
     }
     if (count < 0)
       warn(
+        'one-gpu',
         at,
         'asks for all GPUs, and gets one that no other service shares: set `count` for more',
       );

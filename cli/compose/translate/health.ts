@@ -69,7 +69,11 @@ export function healthOf(context: ServiceContext): Health {
     const isEmpty =
       service.healthcheck !== undefined && check.test === undefined && check.disable !== true;
     if (isEmpty && context.images.has(context.key))
-      context.warn(['healthcheck'], 'has no `test`, and neither has the image: add one');
+      context.warn(
+        'no-health-check',
+        ['healthcheck'],
+        'has no `test`, and neither has the image: add one',
+      );
     // A new pod must not get requests before it listens.
     const isRouted =
       extension.host !== undefined ||

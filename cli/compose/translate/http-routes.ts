@@ -109,7 +109,8 @@ function reportDroppedProtection(context: ServiceContext): void {
       kind === 'Ingress' && metadata.name === name && metadata.labels?.[SERVICE_LABEL] === name,
   );
   const text = `serves ${key} without the protection that ${context.project.locate(lost.at)} gives it. Set ${EXTENSION}.password or ${EXTENSION}.allow; or remove the host, and add ${REPLACE_LINE} at the top level; or remove that protection from the file`;
-  (isServed ? context.warn : context.error)([EXTENSION, 'host'], text);
+  if (isServed) context.warn('open-as-before', [EXTENSION, 'host'], text);
+  else context.error([EXTENSION, 'host'], text);
 }
 
 function reportPort(context: ServiceContext): void {
@@ -122,6 +123,7 @@ function reportPort(context: ServiceContext): void {
   const others = ports.slice(1).filter((target) => target !== 443 && !isNotHttp({ target }));
   if (extension.port === undefined && others.length > 0)
     warn(
+      'port-guessed',
       [EXTENSION, 'host'],
       `leads to port ${ports[0]}, the first of ${ports.join(', ')}: name the one that serves HTTP with ${EXTENSION}.port`,
     );
@@ -136,6 +138,7 @@ function passedThrough(context: ServiceContext): readonly IngressObjects[] {
         'cannot apply to connections that are passed through: configure it in the service',
       );
   warn(
+    'address-hidden',
     [EXTENSION, 'tls'],
     "hides the visitor's address: the service sees a private one, so its own allow lists do not work",
   );
@@ -182,11 +185,11 @@ function handedIngresses(
   const { key, images, extension, warn, error } = context;
   const routes = context.routes.map((route) => ({ ...route, ...options }));
   for (const name of ['path', 'tls'] as const)
-    if (name in extension) warn([EXTENSION, name], 'has no effect without `host`');
+    if (name in extension) warn('no-effect', [EXTENSION, name], 'has no effect without `host`');
   for (const name of routes.length === 0 ? ROUTE_KEYS : []) {
     if (!(name in extension)) continue;
     // Its ports would be served without the protection.
-    (name === 'password' || name === 'allow' ? error : warn)(
+    (name === 'password' || name === 'allow' ? error : warn.bind(undefined, 'no-effect'))(
       [EXTENSION, name],
       'has no effect without `host`',
     );

@@ -87,7 +87,7 @@ function tmpfsMount({ warn }: ServiceContext, entry: string, at: KeyPath): Mount
   const others = options
     .split(',')
     .filter((option) => option !== size && !/^(rw|exec|)$/.test(option));
-  if (others.length > 0) warn(at, `has options without effect: ${others.join(', ')}`);
+  if (others.length > 0) warn('no-effect', at, `has options without effect: ${others.join(', ')}`);
   const bytes = Number(count) * 1_024 ** ['', 'k', 'm', 'g'].indexOf(unit.toLowerCase());
   return inMemory(path, String(bytes));
 }
@@ -95,8 +95,11 @@ function tmpfsMount({ warn }: ServiceContext, entry: string, at: KeyPath): Mount
 export interface Mounts {
   readonly volumes: Volume[];
   readonly volumeMounts: VolumeMount[];
-  /** ConfigMaps and Secrets. */
+  /** Secrets. */
   readonly uploads: readonly KubeObject[];
+  /** Each is `VOLUME=UID`. */
+  readonly fileOwners: readonly string[];
+  readonly needsImageUser: boolean;
   readonly anonymousClaims: readonly KubeObject[];
   readonly claims: readonly ClaimMount[];
   /** The mounts of a machine's paths and of NFS servers. */
@@ -162,6 +165,8 @@ export function mountsOf(context: ServiceContext, options: MountOptions): Mounts
     volumes: [...new Map(named.map(({ name, source }) => [name, { name, ...source }])).values()],
     volumeMounts: named.map(({ name, mount }) => ({ name, ...mount })),
     uploads: all.flatMap(({ object, claim }) => (object && !claim ? object : [])),
+    fileOwners: named.flatMap(({ name, owner }) => (owner === undefined ? [] : `${name}=${owner}`)),
+    needsImageUser: all.some(({ needsImageUser }) => needsImageUser),
     anonymousClaims: all.flatMap(({ object, claim }) => (object && claim ? object : [])),
     claims: all.flatMap(({ claim }) => claim ?? []),
     external: named

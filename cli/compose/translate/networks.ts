@@ -12,6 +12,7 @@ import { EXTENSION, extensionOf } from './extension.ts';
 import { compact, metadataOf, objectName, PROJECT_LABEL, selectorOf } from './names.ts';
 import { declaredPorts, MAIN_PORT } from './ports.ts';
 import { publishedPorts } from './services.ts';
+import { sharedNetworksOf } from './shared-networks.ts';
 
 /** Policies select Skein's ingress proxy as if it ran in this namespace. */
 const INGRESS_PROXY = {
@@ -20,23 +21,43 @@ const INGRESS_PROXY = {
 
 const labelOf = (network: string): string => `network.skein.dev/${objectName(network)}`;
 
+const sharedLabelOf = (name: string): string => `shared-network.skein.dev/${name}`;
+
+/** On the policies of an isolated project. */
+const ISOLATED = 'skein.dev/isolated';
+
 /** Pods are labelled with their networks, so a policy also admits services that are deployed later. */
-export const networkLabels = ({ service }: ServiceContext): Record<string, string> =>
-  Object.fromEntries(Object.keys(service.networks ?? {}).map((name) => [labelOf(name), 'true']));
-
-export const isIsolated = (model: ComposeModel): boolean =>
-  extensionOf('project', model, () => undefined).isolate === true;
-
-/** As under Docker, an external network connects isolated projects. */
-function membersOf({ service, project: { model } }: ServiceContext): NetworkPolicyPeer[] {
-  const project = { [PROJECT_LABEL]: objectName(model.name) };
-  const networks = Object.keys(service.networks ?? {});
-  if (networks.length === 0) return [{ podSelector: { matchLabels: project } }];
-  return networks.map((network) =>
-    isIsolated(model) && model.networks?.[network]?.external === true
-      ? { namespaceSelector: {}, podSelector: { matchLabels: { [labelOf(network)]: 'true' } } }
-      : { podSelector: { matchLabels: { ...project, [labelOf(network)]: 'true' } } },
+export const networkLabels = (context: ServiceContext): Record<string, string> =>
+  Object.fromEntries(
+    [
+      ...Object.keys(context.service.networks ?? {}).map(labelOf),
+      ...sharedNetworksOf(context).map(sharedLabelOf),
+    ].map((label) => [label, 'true']),
   );
+
+/** Undefined if the file does not say. */
+export const isolationSetting = (model: ComposeModel): boolean | undefined =>
+  extensionOf('project', model, () => undefined).isolate;
+
+export const isIsolated = (model: ComposeModel): boolean => isolationSetting(model) !== false;
+
+/** Whether this is the policy of a service that other projects cannot reach. 0.5.0 has not marked those. */
+export const isolates = (object: KubeObject): boolean =>
+  object.metadata.annotations?.[ISOLATED] === 'true' || podRangesIn([object]) !== undefined;
+
+function membersOf(context: ServiceContext): NetworkPolicyPeer[] {
+  const project = { [PROJECT_LABEL]: objectName(context.project.model.name) };
+  const networks = Object.keys(context.service.networks ?? {});
+  if (networks.length === 0) return [{ podSelector: { matchLabels: project } }];
+  return [
+    ...networks.map((network) => ({
+      podSelector: { matchLabels: { ...project, [labelOf(network)]: 'true' } },
+    })),
+    ...sharedNetworksOf(context).map((name) => ({
+      namespaceSelector: {},
+      podSelector: { matchLabels: { [sharedLabelOf(name)]: 'true' } },
+    })),
+  ];
 }
 
 function ingressRules(context: ServiceContext): NetworkPolicyIngressRule[] {
@@ -46,7 +67,6 @@ function ingressRules(context: ServiceContext): NetworkPolicyIngressRule[] {
     port: target,
     protocol: protocol.toUpperCase(),
   }));
-  // A project of 0.4.0 may rely on reaching the port of a host from other namespaces.
   const isOnlyForProxy =
     isIsolated(project.model) ||
     (extension.password ?? extension.allow) !== undefined ||
@@ -98,14 +118,15 @@ function egressRules(context: ServiceContext): NetworkPolicyEgressRule[] | undef
     : undefined;
 }
 
-/** A service on the default network alone needs no policy, unless other networks or projects are to be kept out. */
+/** In a project that is not isolated, a service on the default network alone needs no policy. */
 export function policyOf(context: ServiceContext): readonly KubeObject[] {
   const { service, name } = context;
   const { model } = context.project;
-  if (service.network_mode === 'host' && isIsolated(model))
-    context.warn(
+  const hasNeighbours = Object.values(model.services).some((one) => one.network_mode !== 'host');
+  if (service.network_mode === 'host' && hasNeighbours && isolationSetting(model) === undefined)
+    context.error(
       ['network_mode'],
-      `is host, so ${EXTENSION}.isolate does not cover the service, and it reaches only the project's pods on its own machine`,
+      `is host, so in an isolated project the service reaches only the pods on its own machine. Accept that with \`${EXTENSION}: { isolate: true }\` at the top of the file, or open the project with \`false\``,
     );
   const isCutOff = service.network_mode === 'none';
   const isSeparated =
@@ -116,7 +137,10 @@ export function policyOf(context: ServiceContext): readonly KubeObject[] {
     {
       apiVersion: 'networking.k8s.io/v1',
       kind: 'NetworkPolicy',
-      metadata: metadataOf(context, name),
+      metadata: {
+        ...metadataOf(context, name),
+        ...(isIsolated(model) && { annotations: { [ISOLATED]: 'true' } }),
+      },
       spec: compact({
         podSelector: { matchLabels: selectorOf(model.name, name) },
         policyTypes: egress === undefined ? ['Ingress'] : ['Ingress', 'Egress'],

@@ -40,6 +40,7 @@ export function nfsSourceOf(
   const ignored = options.filter((option) => !DEFAULT_OPTION.test(option));
   if (ignored.length > 0)
     warn(
+      'no-effect',
       ['driver_opts', 'o'],
       `has options without effect: ${ignored.join(', ')}. To set them, ${OWN_CLAIM}`,
     );

@@ -15,7 +15,6 @@ export interface OneOff {
   readonly entrypoint: string | undefined;
   /** Empty for the service's own command. */
   readonly command: readonly string[];
-  readonly environment: readonly (readonly [name: string, value: string])[];
   readonly workingDir: string | undefined;
   readonly labels?: Readonly<Record<string, string>>;
   /** Paths in the container that get an empty folder in place of the service's mount. */
@@ -60,10 +59,6 @@ export function oneOffPod(service: AppService, run: OneOff): KubeObject {
     volumeMounts: [...(own.volumeMounts ?? []).filter((mount) => !isReplaced(mount)), ...scratch],
     command: run.entrypoint === undefined ? own.command : [literal(run.entrypoint)],
     args: isOwnCommand ? own.args : run.command.map(literal),
-    env: [
-      ...(own.env ?? []),
-      ...run.environment.map(([name, value]) => ({ name, value: literal(value) })),
-    ],
     workingDir: run.workingDir ?? own.workingDir,
     stdin: run.stdin || undefined,
     stdinOnce: run.stdin || undefined,

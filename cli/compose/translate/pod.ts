@@ -47,7 +47,7 @@ function fileRequirements({
     const key = Object.hasOwn(NODE_LABELS, subject)
       ? NODE_LABELS[subject]
       : /^node\.labels\.(.+)/.exec(subject)?.[1];
-    if (subject === 'node.role') warn(at, 'has no effect: machines have no roles');
+    if (subject === 'node.role') warn('no-effect', at, 'has no effect: machines have no roles');
     else if (key === undefined)
       error(
         at,
@@ -72,15 +72,20 @@ function nodeRequirements(context: ServiceContext): NodeSelectorRequirement[] {
 /** `hostname` takes only one label of a name. */
 function hostNameOf({ service, warn }: ServiceContext): Partial<PodSpec> {
   const { hostname: given, domainname, network_mode: mode } = service;
-  if (domainname && !given) warn(['domainname'], 'has no effect without `hostname`');
+  if (domainname && !given) warn('no-effect', ['domainname'], 'has no effect without `hostname`');
   if (!given) return {};
   const hostname = objectName(given.split('.')[0]!);
   const whole = given.toLowerCase();
   const isWhole = whole !== hostname && SUBDOMAIN.test(whole) && mode !== 'host';
   if (mode === 'host')
-    warn(['hostname'], "has no effect: in the host's network, the service has the machine's name");
+    warn(
+      'no-effect',
+      ['hostname'],
+      "has no effect: in the host's network, the service has the machine's name",
+    );
   else if (!SUBDOMAIN.test(whole))
     warn(
+      'name-changed',
       ['hostname'],
       `becomes ${hostname}: a host name has up to 64 letters, digits, dots and "-"`,
     );
@@ -100,7 +105,11 @@ function nameResolution(context: ServiceContext): Partial<PodSpec> {
       );
   }
   if (service.dns?.length)
-    warn(['dns'], 'has no effect: `skein dns --forward` sets the DNS servers of all pods');
+    warn(
+      'no-effect',
+      ['dns'],
+      'has no effect: `skein dns --forward` sets the DNS servers of all pods',
+    );
   const options = (service.dns_opt ?? []).map((option) => {
     const [name = '', value] = option.split(':');
     return compact<{ name: string; value?: string }>({ name, value });

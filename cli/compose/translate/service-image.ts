@@ -23,6 +23,8 @@ export interface ServiceImage {
   readonly architectures?: readonly string[];
   /** The IDs of the users and groups that the project names, by `accountKey`. */
   readonly ids?: Readonly<Record<string, number>>;
+  /** The ID of the Dockerfile's USER. It is looked up only for a service that mounts a private file. */
+  readonly uid?: number;
   /** The Secret with the user's login for the image's registry. */
   readonly pullSecret?: string;
 }

@@ -12,6 +12,7 @@ import { bindOf, mayHoldData } from './data-folders.ts';
 import { contains, isSystemPath, shownPath } from './local-paths.ts';
 import { replacesProxy } from './proxy/docker-clients.ts';
 import { awaitedConditions, isProjectPolicy } from './role.ts';
+import { sharedNetworksOf } from './shared-networks.ts';
 
 /** Independent of the order of keys. */
 export const digestOf = (value: unknown): string =>
@@ -19,9 +20,9 @@ export const digestOf = (value: unknown): string =>
 
 function contentInput(content: LocalContent): unknown {
   if (!('files' in content)) return content.type;
-  const files = content.files.map(({ path, bytes, isExecutable }) => [
+  const files = content.files.map(({ path, bytes, isExecutable, isPrivate }) => [
     path,
-    { sha256: createHash('sha256').update(bytes).digest('hex'), isExecutable },
+    { sha256: createHash('sha256').update(bytes).digest('hex'), isExecutable, isPrivate },
   ]);
   return {
     type: content.type,
@@ -80,6 +81,7 @@ function projectInput(context: ServiceContext): unknown {
   return {
     name: model.name,
     networks: Object.fromEntries(networks.map((one) => [one, model.networks?.[one]?.name])),
+    sharedNetworks: sharedNetworksOf(context),
     links: Object.values(model.services)
       .flatMap(({ links = [] }) => links.filter((link) => link.startsWith(`${key}:`)))
       .toSorted(),

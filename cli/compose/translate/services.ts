@@ -1,7 +1,12 @@
 // Translates how a Compose service is reached: its names inside the project, and its published ports.
 
 import type { ServicePort } from 'kubernetes-types/core/v1.d.ts';
-import { HOLD_SECONDS, isValidAlias, RESTART_WITH } from '../../../actors/index.ts';
+import {
+  HOLD_SECONDS,
+  isValidAlias,
+  RESTART_WITH,
+  SHARED_NETWORKS,
+} from '../../../actors/index.ts';
 import type { ComposePort, ComposeService } from '../project.ts';
 import type { KubeObject, ServiceContext } from './context.ts';
 import { EXTENSION } from './extension.ts';
@@ -14,6 +19,7 @@ import {
   NOT_HTTP,
   passthroughPortsOf,
 } from './ports.ts';
+import { sharedNetworksOf } from './shared-networks.ts';
 
 /** SMTP and DNS, whose servers commonly relay for private addresses. */
 const TRUSTS_ADDRESSES = new Set([25, 53]);
@@ -61,6 +67,12 @@ const podSelector = ({ project, name }: ServiceContext): Record<string, string> 
   app: name,
 });
 
+/** The service's names also resolve in the other projects of these networks. */
+function sharedNetworksAnnotation(context: ServiceContext): Record<string, string> {
+  const networks = sharedNetworksOf(context);
+  return networks.length === 0 ? {} : { [SHARED_NETWORKS]: networks.join() };
+}
+
 const serviceObject = (
   context: ServiceContext,
   name: string,
@@ -92,6 +104,7 @@ export function internalServices(
     ...UNREADY_FALLBACK,
     'skein.dev/virtual-ip': service.deploy?.endpoint_mode === 'dnsrr' ? undefined : 'true',
     'skein.dev/dns-aliases': further.join() || undefined,
+    ...sharedNetworksAnnotation(context),
     [RESTART_WITH]: restartsWith.join() || undefined,
     [HOLD_SECONDS]: context.extension.hold?.toString(),
   });
@@ -100,7 +113,11 @@ export function internalServices(
     { ...own, metadata: compact({ ...own.metadata, annotations }) },
     ...aliases
       .filter(isServiceName)
-      .map((alias) => serviceObject(context, alias, { type: 'ExternalName', externalName })),
+      .map((alias) => serviceObject(context, alias, { type: 'ExternalName', externalName }))
+      .map((alias) => ({
+        ...alias,
+        metadata: compact({ ...alias.metadata, annotations: sharedNetworksAnnotation(context) }),
+      })),
   ];
 }
 
@@ -139,6 +156,7 @@ function reportBoundPorts(context: ServiceContext): void {
       ? `in place of a reverse proxy, set ${EXTENSION}.host, with \`port: ${port.target}\`; or reach it with \`${forward}\`${hostNetworkAdvice(context, port)}`
       : 'remove the address to publish it on all machines';
     context.warn(
+      'not-published',
       ['ports', index],
       `is bound to ${port.host_ip}, so it is not published: ${advice}`,
     );
@@ -197,15 +215,15 @@ function reportPublicPorts(context: ServiceContext): void {
   const published = publishedPorts(context);
   for (const [index, port] of (context.service.ports ?? []).entries()) {
     if (!published.includes(port)) continue;
-    if (DATABASE_PORTS.has(port.target))
-      context.warn(
+    if (DATABASE_PORTS.has(port.target) && context.extension.public !== true)
+      context.error(
         ['ports', index],
-        `opens port ${port.target}, that of a database, to anyone who can reach a machine. Remove it: other services need no published port, and \`skein port-forward\` reaches it from your computer`,
+        `would open port ${port.target}, that of a database, to anyone who can reach a machine. Remove it: other services need no published port, and \`skein port-forward\` reaches it from your computer. To publish it, give the service \`${EXTENSION}: { public: true }\``,
       );
     if (TRUSTS_ADDRESSES.has(port.target) && context.extension.client_address === undefined)
-      context.warn(
+      context.error(
         ['ports', index],
-        `shows some clients with a private address, which a mail or DNS server may trust: set ${EXTENSION}.client_address: true, and point the DNS name at the machine that runs the service`,
+        `would show some clients with a private address, for which a mail or DNS server may relay. Give the service \`${EXTENSION}: { client_address: true }\`, and point the DNS name at its machine; or \`false\`, if it trusts no address`,
       );
   }
 }

@@ -23,10 +23,10 @@ const ADDRESS: Rule = [
   'error',
   "pods get their addresses from the cluster. Remove it, and use the service's name where that address occurs",
 ];
-const OWNER: Rule = ['warn', 'the file belongs to root, so let `mode` make it readable'];
+const GROUP: Rule = ['warn', 'the file belongs to the group root, so set `uid` or `mode`'];
 const OTHER_USER: Rule = ['error', "hooks run as the container's user"];
 
-const FILE_MOUNT = { ...honoured('source target mode'), uid: OWNER, gid: OWNER };
+const FILE_MOUNT = { ...honoured('source target mode uid'), gid: GROUP };
 const FILE_SOURCE = honoured('name file environment content external');
 const HOOK = { command: true, user: OTHER_USER, privileged: OTHER_USER } as const;
 
@@ -72,7 +72,7 @@ const SERVICE: Rule = {
   use_api_socket: ['error', 'the machines have no Docker engine'],
   volumes_from: ['error', 'mount the same named volumes in both services'],
   credential_spec: ['error', 'there are no Windows nodes'],
-  external_links: ['warn', 'reach the services of other projects as SERVICE.NAMESPACE'],
+  external_links: ['warn', 'connect projects with an `external` network'],
   logging: ['warn', 'Skein stores the logs, and `skein logs` shows them'],
   stop_signal: ['warn', 'set STOPSIGNAL in the Dockerfile'],
   ulimits: ['warn', "containers get the limits of the machine's container engine"],
@@ -82,10 +82,7 @@ const SERVICE: Rule = {
 const PROJECT: Rule = {
   ...honoured(`name ${EXTENSION}`),
   services: each(SERVICE),
-  networks: each({
-    ...honoured('name internal attachable driver'),
-    external: ['warn', 'reach the services of other projects as SERVICE.NAMESPACE'],
-  }),
+  networks: each(honoured('name internal attachable driver external')),
   volumes: each({
     ...honoured(`name external driver ${EXTENSION}`),
     driver_opts: honoured('type o device'),
@@ -103,11 +100,12 @@ const isUnset = (value: unknown): boolean =>
 
 function check(value: unknown, rule: Rule | undefined, path: KeyPath, reporter: Reporter): void {
   if (rule === true || isUnset(value)) return;
-  if (rule === undefined) return reporter.warn(path, 'is not supported, and has no effect');
+  if (rule === undefined)
+    return reporter.warn('no-effect', path, 'is not supported, and has no effect');
   if (!isObject(rule)) {
     const [level, advice] = rule as readonly [string, string];
     if (level === 'error') return reporter.error(path, `is not supported: ${advice}`);
-    return reporter.warn(path, `has no effect: ${advice}`);
+    return reporter.warn('no-effect', path, `has no effect: ${advice}`);
   }
   const rules = rule as Readonly<Record<string, Rule>>;
   for (const [key, inner] of Object.entries(value as object)) {

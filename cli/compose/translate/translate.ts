@@ -33,9 +33,13 @@ import { inputHashOf } from './service-input.ts';
 import { aliasesOf, internalServices, publishingOf } from './services.ts';
 import { reportUnsupportedKeys } from './supported-keys.ts';
 import { isGuessedTask, isOneShot } from './role.ts';
-import { revisionOf } from './pod-template.ts';
+import { revisionOf, templateOf } from './pod-template.ts';
 import { updatePolicyOf } from './update-policy.ts';
 import { workloadsOf } from './workload.ts';
+import { conceal } from './concealment.ts';
+import { reportSharedDatabase } from './volume-sharing.ts';
+import { sharedNetworksOf } from './shared-networks.ts';
+import { withCode } from '../../shell/warnings.ts';
 
 /** The keys of the services, each after its dependencies. The reader has refused cycles. */
 export function inStartOrder({ services }: ComposeModel): readonly string[] {
@@ -56,7 +60,8 @@ function contextOf(
   handover: Handover,
 ): ServiceContext {
   const service = input.project.model.services[key]!;
-  const warn: Reporter['warn'] = (path, text) => reporter.warn(['services', key, ...path], text);
+  const warn: Reporter['warn'] = (code, path, text) =>
+    reporter.warn(code, ['services', key, ...path], text);
   const error: Reporter['error'] = (path, text) => reporter.error(['services', key, ...path], text);
   const extension = extensionOf('service', service, error);
   const routes = handover.routes.filter(
@@ -86,7 +91,11 @@ function dependenciesOf(
       const at = ['depends_on', key];
       // The health check of an image is known once the image is built or resolved.
       if (condition === 'service_healthy' && !hasHealthcheck(other) && other.images.has(key))
-        context.warn(at, `waits only until ${key} runs: give ${key} a \`healthcheck\``);
+        context.warn(
+          'no-health-check',
+          at,
+          `waits only until ${key} runs: give ${key} a \`healthcheck\``,
+        );
       if (condition === 'service_completed_successfully' && !isOneShot(other))
         context.error(at, `waits until ${key} exits, but its ${EXTENSION}.job is false`);
       const until = condition === 'service_started' ? 'started' : 'ready';
@@ -100,7 +109,11 @@ function ownAliases(context: ServiceContext, owners: Map<string, string>): reado
   return aliasesOf(context).filter((alias) => {
     const owner = owners.getOrInsert(alias, context.key);
     if (owner !== context.key)
-      context.warn([], `shares the name ${alias} with ${owner}, which alone gets it`);
+      context.warn(
+        'name-changed',
+        [],
+        `shares the name ${alias} with ${owner}, which alone gets it`,
+      );
     return owner === context.key;
   });
 }
@@ -140,11 +153,14 @@ function translateWorkload(
   const { container, objects } = containerOf(context);
   const mounts = mountsOf(context, { folders, update });
   const { volumes, volumeMounts } = mounts;
-  const containers = [
-    compact<Container>({ ...container, volumeMounts, ...healthOf(context).probes }),
-  ];
+  const whole = compact<Container>({ ...container, volumeMounts, ...healthOf(context).probes });
+  const concealed = conceal(context, whole);
+  const spec = compact<PodSpec>({ containers: [whole], volumes, ...podSettingsOf(context) });
+  if (context.service.triggers === undefined) reportSharedDatabase(context, spec);
   const [workload, ...further] = workloadsOf(context, {
-    spec: compact<PodSpec>({ containers, volumes, ...podSettingsOf(context) }),
+    spec: { ...spec, containers: [concealed.container] },
+    backupCommand: concealed.backupCommand,
+    fileOwners: mounts.fileOwners,
     // Two versions must not write to the same files, wherever those are.
     claims: [...mounts.claims, ...mounts.external],
     restartsWith: restartsWith.map((other) => revisionOf(other.workload)),
@@ -153,7 +169,7 @@ function translateWorkload(
     workload: workload!,
     further,
     container,
-    uploads: [...objects, ...mounts.uploads],
+    uploads: [...objects, ...concealed.objects, ...mounts.uploads],
     mounts,
   };
 }
@@ -190,12 +206,11 @@ function decideWorkload(given: ServiceContext, around: Surroundings, input: stri
   const isChanged = !deployed.map(revisionOf).includes(revisionOf(asIs.workload));
   const context = { ...given, isChanged };
   if (!isChanged && !isRecreated) return { ...translateWorkload(context, around, 'none'), context };
-  if (!runsSameProgram(context, asIs.container))
+  const concealed = templateOf(asIs.workload).spec!.containers[0]!;
+  if (!runsSameProgram(context, asIs.container) && !runsSameProgram(context, concealed))
     return { ...translateWorkload(context, around, 'wanted'), context };
-  const hasSameFiles = asIs.uploads.every((upload) =>
-    deployed.some((one) => refersTo(one, upload)),
-  );
-  const mayBeUnchanged = records.length === 0 && hasSameFiles && !isRecreated;
+  // An earlier release has stored the same files and values under other names.
+  const mayBeUnchanged = records.length === 0 && !isRecreated;
   const mayHaveAnonymousFiles = context.images.get(context.key)?.isUnexamined === true;
   const doubt = mayBeUnchanged ? { mayHaveAnonymousFiles } : undefined;
   return { ...translateWorkload(context, around, 'incidental'), context, doubt };
@@ -224,7 +239,7 @@ function servicesOf(
     );
     const { claims, anonymousClaims, binds } = mounts;
     const names =
-      isOneShot(context) && !container.ports
+      isOneShot(context) && !container.ports && sharedNetworksOf(context).length === 0
         ? []
         : internalServices(context, ownAliases(context, owners));
     const http = httpRoutesOf(context);
@@ -237,6 +252,7 @@ function servicesOf(
       claims,
       anonymousClaims,
       binds,
+      ...(mounts.needsImageUser && { needsImageUser: true }),
       machine: context.extension.machine,
       dependencies: dependenciesOf(context, contexts),
       readyTimeoutMs: healthOf(context).readyTimeoutMs,
@@ -289,7 +305,7 @@ export function translateProject(given: TranslationInput): Application {
     return `${locate(path)}: ${formatPath(isJob ? path.with(0, 'jobs') : path)} ${text}.`;
   };
   const reporter: Reporter = {
-    warn: (path, text) => void warnings.add(sentence(path, text)),
+    warn: (code, path, text) => void warnings.add(withCode(code, sentence(path, text))),
     error: (path, text) => void errors.add(sentence(path, text)),
   };
   reportUnsupportedKeys(model, reporter);

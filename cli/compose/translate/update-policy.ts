@@ -14,7 +14,8 @@ export function updatePolicyOf({ service, warn, error }: ServiceContext): Update
   const monitorMs = parseWaitMs(monitor);
   if (monitorMs === undefined)
     error([...AT, 'monitor'], `is ${JSON.stringify(monitor)}, but must be a time such as 30s`);
-  else if (monitorMs > MONITOR_LIMIT_MS) warn([...AT, 'monitor'], 'is cut to the limit of 8m');
+  else if (monitorMs > MONITOR_LIMIT_MS)
+    warn('monitor-limit', [...AT, 'monitor'], 'is cut to the limit of 8m');
   const failureAction = (['pause', 'continue'] as const).find((known) => known === action);
   if (failureAction === undefined && action !== 'rollback')
     error(

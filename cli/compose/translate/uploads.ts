@@ -1,8 +1,7 @@
-// Translates configs, secrets and bind mounts into ConfigMaps and Secrets.
+// Translates configs, secrets and bind mounts into Secrets, since any file may have a password.
 //
-// Each object is named after its content, so a change starts a rollout, and a rollback finds the old content.
+// Each Secret is named after its content, so a change starts a rollout, and a rollback finds the old content.
 
-import { isUtf8 } from 'node:buffer';
 import { basename, posix } from 'node:path';
 import { uploadName } from './deployed.ts';
 import type { ComposeFile, ComposeFileMount, KeyPath } from '../project.ts';
@@ -10,68 +9,65 @@ import type { LocalContent, LocalFile, Mounted, ServiceContext } from './context
 import { UPLOAD_LIMIT } from './context.ts';
 import { shownPath } from './local-paths.ts';
 import { compact, existingName, metadataOf, objectName } from './names.ts';
-
-type Kind = 'ConfigMap' | 'Secret';
+import { numericId, accountKey } from './service-image.ts';
 
 const READABLE = 0o444;
 const EXECUTABLE = 0o555;
+const OWNER_ONLY = 0o700;
+const OTHERS_READ = 0o004;
 /** The usual modes of a user's files have it, and programs that copy a file keep its mode. */
 const OWNER_WRITES = 0o200;
-/** The top of a ConfigMap's volume has links and a second copy of each file, so a folder is mounted from below it. */
+/** The top of a Secret's volume has links and a second copy of each file, so a folder is mounted from below it. */
 const FOLDER = 'files';
 
 export const LIMIT_TEXT = `${UPLOAD_LIMIT.bytes / 1e6} MB or ${UPLOAD_LIMIT.files} files`;
 
-function sourceOf(
-  kind: Kind,
-  name: string,
-  items: readonly { key: string; path: string; mode: number }[],
-): Mounted['source'] {
-  return kind === 'Secret'
-    ? { secret: { secretName: name, items: [...items] } }
-    : { configMap: { name, items: [...items] } };
+/** Undefined until the image has been examined. */
+function userOf({ service, images, key }: ServiceContext): number | undefined {
+  const [name = ''] = service.user?.split(':') ?? [];
+  const image = images.get(key);
+  if (name === '') return image?.uid;
+  return numericId(name) ?? image?.ids?.[accountKey('passwd', name)];
+}
+
+interface UploadOptions {
+  /** `hasOwner` is false while the container's user is unknown. Only a readable file is sure to work then. */
+  readonly modeOf: (file: LocalFile, hasOwner: boolean) => number;
+  readonly folder?: string;
+  /** Default: the container's user if a file is private, and otherwise root. */
+  readonly owner?: number | undefined;
 }
 
 function upload(
   context: ServiceContext,
-  kind: Kind,
   files: readonly LocalFile[],
-  { mode, folder = '' }: { readonly mode?: number; readonly folder?: string },
-): Pick<Mounted, 'source' | 'object'> {
-  const entries = files.map(({ path, bytes, isExecutable }, index) => {
-    const isText = kind === 'ConfigMap' && isUtf8(bytes) && !bytes.includes(0);
-    return {
-      key: /^\w[-\w.]{0,200}$/.test(path) ? path : `-${index}-${objectName(basename(path))}`,
-      path,
-      mode: mode ?? (isExecutable ? EXECUTABLE : READABLE) | OWNER_WRITES,
-      field: isText || kind === 'Secret' ? 'data' : 'binaryData',
-      value: Buffer.from(bytes).toString(isText ? 'utf8' : 'base64'),
-    };
-  });
-  const valuesOf = (wanted: string): Record<string, string> =>
-    Object.fromEntries(
-      entries.filter(({ field }) => field === wanted).map(({ key, value }) => [key, value]),
-    );
-  const content = compact({ data: valuesOf('data'), binaryData: valuesOf('binaryData') });
-  const purpose = kind === 'Secret' ? 'secret' : 'files';
-  const name = uploadName(context, { kind, purpose, content });
-  const items = entries.map(({ key, path, mode: own }) => ({
-    key,
-    path: posix.join(folder, path),
-    mode: own,
+  { modeOf, folder = '', owner: given }: UploadOptions,
+): Pick<Mounted, 'source' | 'object' | 'owner' | 'needsImageUser'> {
+  const hasPrivateFiles = files.some(({ isPrivate }) => isPrivate);
+  const owner = given ?? (hasPrivateFiles ? userOf(context) : undefined);
+  const entries = files.map((file, index) => ({
+    key: /^\w[-\w.]{0,200}$/.test(file.path)
+      ? file.path
+      : `-${index}-${objectName(basename(file.path))}`,
+    path: posix.join(folder, file.path),
+    mode: modeOf(file, owner !== undefined),
+    value: Buffer.from(file.bytes).toString('base64'),
   }));
-  return {
-    source: sourceOf(kind, name, items),
-    object: { apiVersion: 'v1', kind, metadata: metadataOf(context, name), ...content },
-  };
+  const content = { data: Object.fromEntries(entries.map(({ key, value }) => [key, value])) };
+  const name = uploadName(context, { kind: 'Secret', purpose: 'secret', content });
+  const items = entries.map(({ key, path, mode }) => ({ key, path, mode }));
+  return compact({
+    source: { secret: { secretName: name, items } },
+    object: { apiVersion: 'v1', kind: 'Secret', metadata: metadataOf(context, name), ...content },
+    owner: owner === 0 ? undefined : owner,
+    needsImageUser: (hasPrivateFiles && owner === undefined) || undefined,
+  });
 }
 
-const isPrivateKey = (bytes: Uint8Array): boolean =>
-  Buffer.from(bytes).includes('PRIVATE KEY-----');
-
-/** Users who may only view a namespace can read its ConfigMaps. */
-const isConfidential = ({ path, bytes }: LocalFile): boolean =>
-  basename(path).startsWith('.env') || isPrivateKey(bytes);
+function usualMode({ isExecutable, isPrivate }: LocalFile, hasOwner: boolean): number {
+  const mode = isExecutable ? EXECUTABLE : READABLE;
+  return isPrivate && hasOwner ? mode & OWNER_ONLY : mode;
+}
 
 export function uploadedMount(
   context: ServiceContext,
@@ -82,7 +78,10 @@ export function uploadedMount(
   const folder = type === 'directory' ? FOLDER : '';
   const subPath = type === 'file' ? files[0]!.path : folder || undefined;
   return {
-    ...upload(context, files.some(isConfidential) ? 'Secret' : 'ConfigMap', files, { folder }),
+    ...upload(context, files, {
+      folder,
+      modeOf: (file, hasOwner) => usualMode(file, hasOwner) | OWNER_WRITES,
+    }),
     mount: compact({ mountPath: target, subPath, readOnly: true }),
     emptyFolders: folder === '' ? [] : emptyFolders.map((path) => posix.join(target, path)),
   };
@@ -114,35 +113,35 @@ function fileOf(
 export function fileMount(
   context: ServiceContext,
   section: 'configs' | 'secrets',
-  { source, target = source, mode }: ComposeFileMount,
+  { source, target = source, mode, uid }: ComposeFileMount,
   at: KeyPath,
 ): Mounted | undefined {
   const definition = context.project.model[section]![source]!;
-  const [kind, directory] =
-    section === 'secrets' ? (['Secret', '/run/secrets/'] as const) : (['ConfigMap', '/'] as const);
+  const directory = section === 'secrets' ? '/run/secrets/' : '/';
   const mountPath = target.startsWith('/') ? target : `${directory}${target}`;
   const mount = { mountPath, subPath: source, readOnly: true };
   const bits = mode === undefined ? READABLE : Number.parseInt(mode, 8);
+  const owner = uid === undefined ? undefined : numericId(String(uid));
+  if (uid !== undefined && owner === undefined)
+    context.error([...at, 'uid'], `is ${JSON.stringify(uid)}, but must be a number`);
   if (definition.external === true) {
     const items = [{ key: definition.name, path: source, mode: bits }];
-    return { source: sourceOf(kind, existingName(definition.name), items), mount };
+    const name = existingName(definition.name);
+    if (section === 'configs') return { source: { configMap: { name, items } }, mount };
+    return compact<Mounted>({ source: { secret: { secretName: name, items } }, mount, owner });
   }
   const file = fileOf(context, definition);
   if (typeof file === 'string') {
     context.error(at, `needs ${source}, but ${file}`);
     return undefined;
   }
-  // Docker mounts the file with its own mode. A private one would be unreadable here for any user but root.
-  const isProgram = mode === undefined && file.isExecutable;
-  if (mode === undefined && file.isPrivate === true && isPrivateKey(file.bytes))
-    context.warn(
-      at,
-      `is a private key, whose copy every user of the container can read. If a program refuses that, add \`mode: 0400\``,
-    );
-  return {
-    ...upload(context, kind, [{ path: source, bytes: file.bytes, isExecutable: false }], {
-      mode: isProgram ? EXECUTABLE : bits,
-    }),
-    mount,
-  };
+  // Docker mounts the file with its own mode, unless the file of the project names one.
+  const { bytes, isExecutable } = file;
+  const isPrivate = mode === undefined ? file.isPrivate === true : (bits & OTHERS_READ) === 0;
+  const own = { path: source, bytes, isExecutable, ...(isPrivate && { isPrivate }) };
+  const uploaded = upload(context, [own], {
+    modeOf: mode === undefined ? usualMode : () => bits,
+    owner,
+  });
+  return { ...uploaded, mount };
 }

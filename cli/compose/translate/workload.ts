@@ -2,7 +2,7 @@
 
 import type { DeploymentStrategy } from 'kubernetes-types/apps/v1.d.ts';
 import type { PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
-import { AT_START, hookAnnotation, MAY_COMPLETE } from '../../../actors/index.ts';
+import { AT_START, hookAnnotation, MAY_COMPLETE, FILE_OWNERS } from '../../../actors/index.ts';
 import type { KeyPath } from '../project.ts';
 import type { ClaimMount, KubeObject, ServiceContext } from './context.ts';
 import { cronJobsOf } from './cron-jobs.ts';
@@ -17,7 +17,8 @@ import { replacesProxy } from './proxy/docker-clients.ts';
 import { isProxyLabel } from './proxy/handover.ts';
 import { isOneShot, isServer } from './role.ts';
 import { aliasesOf, fullHostName, generatedNames } from './services.ts';
-import { reportSharedDatabase, withWritersMark } from './volume-sharing.ts';
+import { withWritersMark } from './volume-sharing.ts';
+import { hasVariable } from './concealment.ts';
 
 /** Earlier revisions keep their images and uploads, for `skein rollout undo`. */
 const HISTORY_LIMIT = 3;
@@ -75,31 +76,43 @@ function behaviourOf(context: ServiceContext): Record<string, string> {
   });
 }
 
+/** An Ingress shows the headers that it adds. Those that only describe the route are public anyway. */
+const setsOwnHeader = (label: string, value: string): boolean =>
+  /customrequestheaders|customresponseheaders|header(_up|_down)?\b/i.test(label) &&
+  !/x-forwarded-|\bhost\b|access-control-|content-security-/i.test(`${label} ${value}`);
+
 /** Compose's labels may have any value, so they become annotations. */
 function annotationsOf(
-  { warn, project }: ServiceContext,
+  context: ServiceContext,
   given: Readonly<Record<string, string>> | undefined,
   at: KeyPath,
 ): Record<string, string> {
-  // A proxy's labels may have password hashes, and a change of a route needs no new pod.
-  const entries = Object.entries(given ?? {}).filter(
-    ([key]) => !(replacesProxy(project.model) && isProxyLabel(key)),
-  );
-  return Object.fromEntries(
-    entries.filter(([key]) => {
-      if (!ANNOTATION_KEY.test(key))
-        warn([...at, key], 'is not a valid key in Kubernetes, and is left out');
-      return ANNOTATION_KEY.test(key);
-    }),
-  );
+  const isKept = ([key, value]: readonly [string, string]): boolean => {
+    const path = [...at, key];
+    const isSecret = hasVariable(context, path, value) && !/port$/i.test(key);
+    const exposed = 'has the value of a variable, which every viewer could read';
+    const remedy = 'If it is no secret, write it into the file';
+    // A proxy's labels may have password hashes, and a change of a route needs no new pod.
+    if (replacesProxy(context.project.model) && isProxyLabel(key)) {
+      if (isSecret && setsOwnHeader(key, value)) context.error(path, `${exposed}. ${remedy}`);
+      return false;
+    }
+    if (!ANNOTATION_KEY.test(key)) {
+      context.warn('label-left-out', path, 'is not a valid key in Kubernetes, and is left out');
+      return false;
+    }
+    // Unlike a label, an annotation is written for the cluster, and may have an effect there.
+    if (isSecret && at[0] === 'annotations') context.error(path, `${exposed}. ${remedy}`);
+    else if (isSecret)
+      context.warn('label-left-out', path, `${exposed}, and is left out. ${remedy}`);
+    return !isSecret;
+  };
+  return Object.fromEntries(Object.entries(given ?? {}).filter(isKept));
 }
 
 /** A dump takes much longer than the default timeout of a hook. */
-function backupHook({
-  extension: { before_backup: given },
-}: ServiceContext): Record<string, string> {
-  if (given === undefined) return {};
-  const command = typeof given === 'string' ? ['sh', '-c', given] : given;
+function backupHook(command: readonly string[] | undefined): Record<string, string> {
+  if (command === undefined) return {};
   return {
     [hookAnnotation('pre', 'command')]: JSON.stringify(command),
     [hookAnnotation('pre', 'timeout')]: '1h',
@@ -165,6 +178,9 @@ function jobOf(context: ServiceContext, template: PodTemplateSpec, replicas: num
 
 export interface PodParts {
   readonly spec: PodSpec;
+  readonly backupCommand: readonly string[] | undefined;
+  /** Each is `VOLUME=UID`. */
+  readonly fileOwners: readonly string[];
   readonly claims: readonly ClaimMount[];
   /** The revisions of the dependencies with `restart: true`. */
   readonly restartsWith: readonly string[];
@@ -174,11 +190,13 @@ export interface PodParts {
 export function workloadsOf(context: ServiceContext, parts: PodParts): readonly KubeObject[] {
   const template = podTemplateOf(context, parts);
   if (context.service.triggers !== undefined) return cronJobsOf(context, template);
-  reportSharedDatabase(context, parts.spec);
   return [withWritersMark(context, workloadOf(context, template, parts.claims))];
 }
 
-function podTemplateOf(context: ServiceContext, { spec, restartsWith }: PodParts): PodTemplateSpec {
+function podTemplateOf(
+  context: ServiceContext,
+  { spec, restartsWith, backupCommand, fileOwners }: PodParts,
+): PodTemplateSpec {
   const { service, name, project } = context;
   const { loadedDigest } = context.images.get(context.key) ?? {};
   const matchLabels = selectorOf(project.model.name, name);
@@ -187,7 +205,8 @@ function podTemplateOf(context: ServiceContext, { spec, restartsWith }: PodParts
     ...annotationsOf(context, service.annotations, ['annotations']),
     ...(!isOneShot(context) && behaviourOf(context)),
     ...deviceAnnotations(context),
-    ...backupHook(context),
+    ...backupHook(backupCommand),
+    ...(fileOwners.length > 0 && { [FILE_OWNERS]: fileOwners.join() }),
     ...(loadedDigest !== undefined && { 'skein.dev/compose-image-digest': loadedDigest }),
   };
   const podLabels = { ...matchLabels, ...networkLabels(context) };
@@ -214,7 +233,11 @@ function workloadOf(
   if (isOneShot(context)) return jobOf(context, { metadata, spec }, replicas ?? 1);
   if (limitsRestarts(context)) {
     const advice = `a container that fails is always restarted. To run it once, set ${EXTENSION}.job: true`;
-    warn(service.restart ? ['restart'] : ['deploy', 'restart_policy'], `has no effect: ${advice}`);
+    warn(
+      'no-effect',
+      service.restart ? ['restart'] : ['deploy', 'restart_policy'],
+      `has no effect: ${advice}`,
+    );
   }
   const common = {
     apiVersion: 'apps/v1',

@@ -18,6 +18,7 @@ import { findLoadedImage, listLoadedImages, unloadImage, uploadImage } from '../
 import { bytesText } from '../../output/amounts.ts';
 import { makeScratchDirectory } from '../../shell/scratch-directory.ts';
 import { onlyArgument } from '../../shell/argument-checks.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 function namesOf({ names, digest }: ArchivedImage, given: string | undefined): readonly string[] {
   if (given !== undefined) return [given];
@@ -75,7 +76,7 @@ export const imagesLoadCommand: Command = {
           // The image is loaded, so a failure to list the nodes does not fail the command.
           const nodes = await listArchitectures(client, namespaceOfImage(one)).catch(() => []);
           for (const text of [warning, architectureWarning(one, architectures, nodes)]) {
-            if (text !== undefined) terminal.err(`Warning: ${text}\n`);
+            if (text !== undefined) terminal.err(warningLine('image-reach', text));
           }
         }
       }

@@ -41,7 +41,7 @@ export const cloudInitCommand: Command = {
       help: 'the providerID of a machine, with an expression of cloud-init, or none',
     },
     price: { value: 'AMOUNT', help: 'the hourly price of a machine' },
-    'allow-metadata': { help: 'let pods reach the metadata service, and so the token' },
+    'allow-metadata': { help: 'let allowed pods reach the metadata service, and so the token' },
     ...lifetimeFlag('ttl', `how long its token is valid (default: ${DEFAULT_TTL})`),
   },
   asksPeer: true,

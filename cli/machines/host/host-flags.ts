@@ -96,7 +96,9 @@ export const hostFlags: FlagDefinitions = {
   witness: { help: 'only vote, store the Raft log and serve the API: no node, no pods' },
   migrate: { help: 'convert the data of a stopped zone that is below format level 5' },
   'no-remote-maintenance': { help: 'the cluster may neither upgrade nor reboot this machine' },
-  'block-metadata': { help: 'keep pods from the cloud’s metadata addresses' },
+  'block-metadata': {
+    help: 'keep all pods from the cloud’s metadata addresses, even allowed ones',
+  },
   'no-controllers': { help: 'run no scheduler and no controllers here, for tests of your own' },
   driver: {
     value: 'DRIVER',

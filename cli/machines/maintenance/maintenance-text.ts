@@ -5,6 +5,7 @@ import {
   type MaintenanceSpec,
   type MaintenanceStatus,
 } from '../../../actors/index.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 export interface ProgressLine {
   /** For standard output. */
@@ -49,7 +50,10 @@ export function drainLines(
         .filter(({ isStuck }) => isStuck)
         .map(({ namespace, name }) =>
           note(
-            `Warning: no other machine can run pod ${namespace}/${name} now, so its replacement waits.`,
+            warningLine(
+              'interruption',
+              `no other machine can run pod ${namespace}/${name} now, so its replacement waits.`,
+            ).trimEnd(),
           ),
         ),
       ...pods.map(({ namespace, name, uid }) => ({

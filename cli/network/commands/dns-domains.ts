@@ -3,6 +3,7 @@
 import { formatTable } from '../../output/table.ts';
 import type { Command, Invocation } from '../../shell/command.ts';
 import { wrongUsage } from '../../shell/failure.ts';
+import { warningLine } from '../../shell/warnings.ts';
 
 function domainOf({ args }: Invocation): string {
   const [domain, ...more] = args.positionals;
@@ -41,11 +42,15 @@ export const dnsAddCommand: Command = {
     terminal.out(formatTable(status.parentRecords.map((record) => record.split(' '))));
     if (machines.length === 1) {
       terminal.err(
-        'Warning: with one name server, no name resolves while its peer is down. Add another with --server.\n',
+        warningLine(
+          'name-service',
+          'with one name server, no name resolves while its peer is down. Add another with --server.',
+        ),
       );
     }
     for (const { name, excluded } of status.names) {
-      if (excluded !== undefined) terminal.err(`Warning: ${name} does not resolve: ${excluded}\n`);
+      if (excluded !== undefined)
+        terminal.err(warningLine('name-service', `${name} does not resolve: ${excluded}`));
     }
   },
 };

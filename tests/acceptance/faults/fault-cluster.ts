@@ -11,6 +11,7 @@ import { eventually } from '../../until.ts';
 import { addressOf, LAPTOP, type Site } from '../site.ts';
 import type { Fault } from './fault.ts';
 import type { CommandResult } from '../shell.ts';
+import { PRIVILEGED_LABELS } from '../../privileged.ts';
 
 const RECEIVER = `require('http').createServer((request, response) => {
   require('stream/consumers').text(request).then((body) => {
@@ -96,7 +97,11 @@ export async function openFaultCluster(site: Site) {
     found,
     cause: async (faults: readonly Fault[]): Promise<void> => {
       const items = faults.flatMap(({ name: namespace, objects }) => [
-        { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
+        {
+          apiVersion: 'v1',
+          kind: 'Namespace',
+          metadata: { name: namespace, labels: PRIVILEGED_LABELS },
+        },
         ...objects.map((one) => ({
           ...one,
           metadata: { ...(one as { metadata: object }).metadata, namespace },

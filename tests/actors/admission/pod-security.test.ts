@@ -55,7 +55,7 @@ describe('a namespace with a security standard', () => {
 
   it('lists the pods that its new standard would refuse, and refuses unknown standards', async () => {
     const { ask, json } = await createFixture();
-    await json('POST', '/api/v1/namespaces', labelled({}));
+    await json('POST', '/api/v1/namespaces', labelled({ enforce: 'privileged' }));
     const host = { ...(pod('a')['spec'] as JsonObject), hostNetwork: true };
     for (const name of ['b', 'a']) await json('POST', PODS, pod(name, { spec: host }));
     const path = '/api/v1/namespaces/safe';

@@ -231,6 +231,8 @@ export interface FixtureOptions {
   readonly askConverter?: CallConverter;
   /** Neither barriers nor writes find a quorum. */
   readonly noQuorum?: boolean;
+  /** As in Kubernetes, a namespace without a Pod Security label admits any pod. */
+  readonly lacksDefaultLevel?: boolean;
 }
 
 /** With the namespace `default`. */
@@ -252,6 +254,7 @@ export async function createFixture(given: FixtureOptions = {}): Promise<Fixture
       view: objects.view,
       checkAccess: answerAccess(authorization.authorize),
       changes: changeRules,
+      hasDefaultLevel: () => given.lacksDefaultLevel !== true,
       askWebhook:
         given.askWebhook ??
         (() => Promise.resolve(failed(new SkeinError('unavailable', 'no webhooks in this test')))),

@@ -42,12 +42,12 @@ describe('an anonymous volume', () => {
     assert.deepEqual(keptPaths(db({ 'x-skein': { mounts: { '/tmp': 'data' } } })), ['/tmp']);
   });
 
-  it('is not shared by containers that run at once, which is reported', () => {
+  it('is not shared by containers that run at once, so the file must say what it is', () => {
     const order = { update_config: { order: 'start-first' } };
     for (const deploy of [{ replicas: 2 }, { mode: 'global' }, order]) {
-      const { claims, warnings } = db({ deploy }, ['/data']);
-      assert.deepEqual(claims, []);
-      assert.match(warnings.join(), /^compose.yaml:1: services.db.image .* \/data, .* lost/);
+      assert.throws(() => db({ deploy }, ['/data']), /services.db.image .* \/data, .* lost/);
+      const temporary = { deploy, 'x-skein': { mounts: { '/data': 'temporary' } } };
+      assert.deepEqual(db(temporary, ['/data']).claims, []);
     }
   });
 
@@ -58,7 +58,6 @@ describe('an anonymous volume', () => {
       const { volumes } = oneOffPod(service!, {
         ...run,
         command: [],
-        environment: [],
         stdin: false,
         tty: false,
       }).spec as unknown as PodSpec;

@@ -24,6 +24,7 @@ import type {
 import { idOf, manifestsOf } from '../../../cli/compose/translate/translate.ts';
 import { templateOf } from '../../../cli/compose/translate/pod-template.ts';
 import { file, translate } from './translation.ts';
+import { fileOwnerOf } from '../../../actors/kinds/pod/file-owners.ts';
 
 const folder = (text: string): LocalContent => ({
   type: 'directory',
@@ -104,7 +105,7 @@ describe('a bind mount', () => {
 
   it("is configuration if it is a file, read-only, or the project's own folder", () => {
     const app = appOf({ a: ['./data/app.yml:/a.yml', './conf:/b:ro', '.:/c', './data:/d'] });
-    assert.deepEqual(sourcesOf(app), ['configMap', 'configMap', 'configMap', 'folder-data/']);
+    assert.deepEqual(sourcesOf(app), ['secret', 'secret', 'secret', 'folder-data/']);
   });
 
   it('shares a volume with the mounts of the folders inside and around it', () => {
@@ -122,7 +123,7 @@ describe('a bind mount', () => {
     const app = appOf({
       a: { volumes: ['./conf:/a', './data:/b:ro', './cache:/c'], 'x-skein': { mounts } },
     });
-    assert.deepEqual(sourcesOf(app), ['configMap', 'folder-data/', 'emptyDir']);
+    assert.deepEqual(sourcesOf(app), ['secret', 'folder-data/', 'emptyDir']);
     assert.deepEqual(app.claims[0]!.spec!['resources'], { requests: { storage: '50Gi' } });
     assert.deepEqual(app.warnings, []);
   });
@@ -196,7 +197,7 @@ describe('a bind mount', () => {
 
   it('leaves the content of an upload out of what the history stores about it', () => {
     const { binds } = appOf({ a: ['./conf:/conf:ro'] }).services[0]!;
-    assert.match(JSON.stringify(binds), /^\[{"path":".\/conf","upload":"ConfigMap\/[-\w]+"}\]$/);
+    assert.match(JSON.stringify(binds), /^\[{"path":".\/conf","upload":"Secret\/[-\w]+"}\]$/);
   });
 
   it('is named in the plan with what it becomes', () => {
@@ -294,7 +295,7 @@ describe('the plan for mounts', () => {
     };
     await assert.rejects(
       planFor(appOf({ agent }), []),
-      /uses \/proc .* An administrator can allow it/,
+      /needs \/proc .* skein label namespace shop/,
     );
   });
 });
@@ -335,53 +336,40 @@ describe('a volume with driver_opts', () => {
   });
 });
 
-describe('an upload with a private file', () => {
-  it('warns that every user can read its copy, and names a remedy that keeps the mode', () => {
-    const key = {
-      path: 'id_rsa',
-      bytes: Buffer.from('a'),
-      isExecutable: false,
-      isPrivate: true,
-    } as const;
-    const contents = {
-      keys: { type: 'directory', files: [key] },
-      id_rsa: { type: 'file', files: [key] },
-    } as const;
-    assert.match(
-      appOf({ web: ['./keys:/keys:ro'] }, undefined, contents).warnings.join(),
-      /:\d+: services\.web\.volumes\[0\] has the private file id_rsa.*`mode: 0400`/,
-    );
-    const app = translate(
-      'services: { web: { image: a, secrets: [{ source: key, mode: 0400 }] } }\nsecrets: { key: { file: id_rsa } }',
-      contents,
-    );
-    assert.deepEqual(app.warnings, []);
-    const { volumes } = templateOf(app.services[0]!.workload).spec!;
-    assert.equal(volumes![0]!.secret!.items![0]!.mode, 0o400);
-  });
-});
-
-describe('the file of a secret or config', () => {
-  const withFile = (text: string, flags: object): Application =>
-    translate('services: { web: { image: a, configs: [own] } }\nconfigs: { own: { file: own } }', {
-      own: {
-        type: 'file',
-        files: [{ path: 'own', bytes: Buffer.from(text), isExecutable: false, ...flags }],
-      },
+describe('an uploaded file', () => {
+  /** The mode of the file, and the pod's annotation with its owner. */
+  function accessOf(keys: object, flags: object, image: object = { uid: 70 }): readonly unknown[] {
+    const own = { path: 'own', bytes: Buffer.from('a'), isExecutable: false, ...flags };
+    const text = JSON.stringify({
+      services: { web: { image: 'a', ...keys } },
+      secrets: { own: { file: 'own' } },
     });
+    const images = new Map([['web', { name: 'a', ...image }]]);
+    const app = translate(text, { own: { type: 'file', files: [own] } }, { images });
+    assert.deepEqual([...app.warnings, ...app.errors], []);
+    const template = templateOf(app.services[0]!.workload);
+    const { name, secret } = template.spec!.volumes![0]!;
+    return [secret!.items![0]!.mode, fileOwnerOf(template, name)];
+  }
+  const SECRET = { secrets: ['own'] };
+  const PRIVATE = { isPrivate: true };
 
-  it('stays executable', () => {
-    const { volumes } = templateOf(
-      withFile('#!/bin/sh', { isExecutable: true }).services[0]!.workload,
-    ).spec!;
-    assert.equal(volumes![0]!.configMap!.items![0]!.mode, 0o555);
+  it('stays readable or executable for all', () => {
+    assert.deepEqual(accessOf(SECRET, {}), [0o444, undefined]);
+    assert.deepEqual(accessOf(SECRET, { isExecutable: true }), [0o555, undefined]);
   });
 
-  it('gets a warning if it is a key that only its owner could read', () => {
-    assert.match(
-      withFile('-----BEGIN PRIVATE KEY-----', { isPrivate: true }).warnings.join(),
-      /mode: 0400/,
-    );
-    assert.deepEqual(withFile('a password', { isPrivate: true }).warnings, []);
+  it("stays private, and belongs to the container's user", () => {
+    assert.deepEqual(accessOf(SECRET, PRIVATE), [0o400, 70]);
+    assert.deepEqual(accessOf({ volumes: ['./own:/own:ro'] }, PRIVATE), [0o600, 70]);
+    assert.deepEqual(accessOf({ ...SECRET, user: '33:33' }, PRIVATE), [0o400, 33]);
+    assert.deepEqual(accessOf(SECRET, PRIVATE, { uid: 0 }), [0o400, undefined]);
+  });
+
+  it('has the mode and the owner that the file names', () => {
+    const withKeys = (keys: object): object => ({ secrets: [{ source: 'own', ...keys }] });
+    assert.deepEqual(accessOf(withKeys({ mode: '0444' }), PRIVATE), [0o444, undefined]);
+    assert.deepEqual(accessOf(withKeys({ mode: '0400' }), {}), [0o400, 70]);
+    assert.deepEqual(accessOf(withKeys({ uid: '33' }), PRIVATE), [0o400, 33]);
   });
 });

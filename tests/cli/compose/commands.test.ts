@@ -43,7 +43,6 @@ volumes: { data: {} }
     name: 'once',
     entrypoint: undefined,
     command: [],
-    environment: [],
     workingDir: undefined,
     stdin: false,
     tty: false,

@@ -31,10 +31,9 @@ describe('a script for Docker', () => {
     define({ web: { image: 'web:2' } });
     write('more.env', 'A=file\nB="two words"');
     await compose('run -d --name once --env-from-file more.env -e A=flag web env');
-    assert.deepEqual(view().get('Pod', 'shop', 'once')!.spec!.containers[0]!.env, [
-      { name: 'A', value: 'flag' },
-      { name: 'B', value: 'two words' },
-    ]);
+    const { env, envFrom } = view().get('Pod', 'shop', 'once')!.spec!.containers[0]!;
+    const { data } = view().get('Secret', 'shop', envFrom![0]!.secretRef!.name!)!;
+    assert.deepEqual([env, data], [undefined, { A: btoa('flag'), B: btoa('two words') }]);
     assert.match(
       (await attempt('run --env-from-file absent web env')).err,
       /absent: there is no such file/,

@@ -115,7 +115,7 @@ describe('the surroundings of a Compose service', () => {
 
   it('have a mounted folder without links, and with its empty folders', () => {
     const { volumes, containers } = podOf(`volumes: ['./sql:/sql:ro']`).spec!;
-    assert.deepEqual(volumes![0]!.configMap!.items, [
+    assert.deepEqual(volumes![0]!.secret!.items, [
       { key: '1.sql', path: 'files/1.sql', mode: 0o644 },
     ]);
     assert.deepEqual(

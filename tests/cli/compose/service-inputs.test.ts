@@ -71,9 +71,9 @@ describe("the hash of a Compose service's input", () => {
     assert.deepEqual(
       [plain.input, appOf().input, task.input],
       [
-        'd7bba78f31dcb7a8aa847eff600bc4d8456036ca706d02a3553641632eeae052',
-        '50ef6240462cd252b38d2284ff8bc2f2cc3c30b0d078693c943b99cceadfdf2d',
-        '4c9dece3751cae6d4c96e59cb8fbb9a4b613cfd7c75c5178165322bb0b46fce4',
+        '1b44dad54946f741de5d0f254d051a736755a481bba48d43a1574cb2d1a259d7',
+        '22ecbd1e7f0d2e0038d5e1ae6dbc0fcde1869b13ecef7fc9a9daca8ac6c77d42',
+        'e92584741590f9ac4175cb14b98394b734a0bbee1647024ae19f6639c900c770',
       ],
     );
   });

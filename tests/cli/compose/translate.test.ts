@@ -168,13 +168,14 @@ describe('the translation of a Compose project', () => {
     assert.doesNotMatch(warningWith('bridge'), /proxy cannot/);
   });
 
-  it('separates networks with policies, and needs none for one network', () => {
+  it('separates networks with policies, and needs none for one open network', () => {
     const app = translate(`{ networks: { front: {}, back: { internal: true } }, services: {
       web: { image: a, networks: [front, back] }, db: { image: a, networks: [back] } } }`);
     assert.deepEqual(specOf(app, 'NetworkPolicy/db')['policyTypes'], ['Ingress', 'Egress']);
     assert.doesNotMatch(JSON.stringify(specOf(app, 'NetworkPolicy/db')), /front/);
     assert.deepEqual(specOf(app, 'NetworkPolicy/web')['policyTypes'], ['Ingress']);
-    assert.ok(!manifestsOf(translate(web(''))).some(({ kind }) => kind === 'NetworkPolicy'));
+    const open = translate(web('', 'x-skein: { isolate: false }'));
+    assert.ok(!manifestsOf(open).some(({ kind }) => kind === 'NetworkPolicy'));
   });
 
   it('takes sizes, storage classes and zones from x-skein', () => {
@@ -202,7 +203,7 @@ describe('the translation of a Compose project', () => {
     ['deploy: { resources: { limits: { pids: 9 } } }', 'warnings', /limits.pids is not supported/],
     ['labels: [traefik.enable=true]', 'warnings', /x-skein.host/],
     [`restart: "no"\nports: ['80:80']`, 'warnings', /always restarted/],
-    [`volumes: ['/cache']\nscale: 2`, 'warnings', /anonymous.*lost.*several replicas/],
+    [`volumes: ['/cache']\nscale: 2`, 'errors', /anonymous.*lost.*several replicas/],
     ['x-skein: { mounts: { /a: tmp } }', 'errors', /is "tmp", but must be one of data/],
     ['x-skein: { mounts: [/a] }', 'errors', /must map absolute paths/],
     [`volumes: ['.:/code']\nbuild: .`, 'warnings', /source code/],
@@ -213,8 +214,8 @@ describe('the translation of a Compose project', () => {
     [`volumes: ['./large:/www:ro']`, 'errors', /more than 1 MB.*Copy it into the image/],
     [`volumes: ['/var/run/docker.sock:/s']`, 'errors', /no Docker engine .* Remove the mount/],
     [`volumes: ['/proc:/s']`, 'errors', /cannot be uploaded/],
-    [`ports: ['5432:5432']`, 'warnings', /that of a database/],
-    [`ports: ['25:25']`, 'warnings', /client_address: true/],
+    [`ports: ['5432:5432']`, 'errors', /that of a database/],
+    [`ports: ['25:25']`, 'errors', /client_address: true/],
     ['hostname: my_host', 'warnings', /becomes my-host/],
     ['user: postgres', 'warnings', /"postgres", whose ID a dry run cannot look up/],
     ['devices: [/dev/kvm]', 'errors', /name it with x-skein.machine/],

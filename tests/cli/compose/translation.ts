@@ -19,8 +19,12 @@ export function translate(
   contents: Readonly<Record<string, LocalContent>> = {},
   {
     directory = '/srv/shop',
+    variables = {},
     ...more
-  }: Partial<TranslationInput> & { readonly directory?: string } = {},
+  }: Partial<TranslationInput> & {
+    readonly directory?: string;
+    readonly variables?: Record<string, string>;
+  } = {},
 ): Application {
   const request = {
     directory,
@@ -28,7 +32,7 @@ export function translate(
     envFiles: [],
     profiles: [],
     services: [],
-    environment: {},
+    environment: variables,
   };
   const project = readProject(request, (path) =>
     path === `${directory}/compose.yaml` ? Buffer.from(text) : undefined,

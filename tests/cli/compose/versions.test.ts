@@ -235,7 +235,9 @@ describe('a Compose project', () => {
     write('.env.staging', 'MODE=staging\nURL=$MODE.$DOMAIN');
     write('compose.override.yaml', { services: { web: { image: 'web:latest' } } });
     await compose('--environment staging up');
-    const { image, args } = podOf('web', 'shop-staging')!.containers[0]!;
+    const { image, envFrom } = podOf('web', 'shop-staging')!.containers[0]!;
+    const { data } = view().get('Secret', 'shop-staging', envFrom![0]!.secretRef!.name!)!;
+    const args = Object.values(data!).map(atob);
     assert.deepEqual(
       [image, args, podOf('web')],
       [pinned('web:2'), ['staging', 'staging.example.org'], undefined],

@@ -19,6 +19,7 @@ import {
   type Facts,
 } from './pod-facts.ts';
 import type { Outcome, Scenario, Step } from './scenario.ts';
+import { PRIVILEGED_LABELS } from '../../privileged.ts';
 
 const POLL_INTERVAL_MS = 200;
 /**
@@ -156,7 +157,11 @@ export async function runScenario(target: Target, { name, steps }: Scenario): Pr
   writeFileSync(join(journal, 'log'), '');
   chmodSync(join(journal, 'log'), 0o666);
   chmodSync(journal, 0o777);
-  await client.json({ method: 'POST', path: '/api/v1/namespaces', body: { metadata: { name } } });
+  await client.json({
+    method: 'POST',
+    path: '/api/v1/namespaces',
+    body: { metadata: { name, labels: PRIVILEGED_LABELS } },
+  });
   await eventually(() => client.json({ path: pathOf(stage, 'serviceaccounts/default') }), Boolean);
   const outcome: Facts[] = [];
   try {

@@ -6,7 +6,7 @@ import type { Ask } from './question.ts';
 
 /** An API server over an in-memory store, in a zone whose peers know all kinds. */
 export async function startSkein(): Promise<Ask> {
-  const { ask } = await createFixture({ roles: true });
+  const { ask } = await createFixture({ roles: true, lacksDefaultLevel: true });
   return async ({ method, target, body, type = 'application/json', accept }) => {
     const headers = {
       ...(body === undefined ? {} : { 'content-type': type }),

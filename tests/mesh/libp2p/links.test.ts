@@ -80,7 +80,12 @@ function answer(peer: TestPeer): void {
 
 const examineFrom = async ({ system, mesh }: TestPeer): Promise<Diagnosis> =>
   diagnose(
-    await examine({ system, mesh, clock, view: { list: () => [], listContaining: () => [] } }),
+    await examine({
+      system,
+      mesh,
+      clock,
+      view: { get: () => undefined, list: () => [], listContaining: () => [] },
+    }),
   );
 
 describe('links', () => {

@@ -40,7 +40,7 @@ function kubeconfigOf({ machines }: OwnerWorld, zone: string): object {
 
 export interface LaptopOptions extends Pick<
   ProcessOptions,
-  'builder' | 'connections' | 'isQuiet' | 'latencyMs'
+  'authenticate' | 'builder' | 'connections' | 'isQuiet' | 'latencyMs'
 > {
   /** When the owner presses Ctrl-C in the next command. Default: after one minute. */
   readonly interruptAfterMs?: () => number;

@@ -6,19 +6,21 @@ import type { ContainerAction } from './container-steps.ts';
 import type { PodEvent } from './pod-events.ts';
 import { specOf, type PodLifecycle } from './pod-state.ts';
 import { problemOf } from './probe-result.ts';
-import { handlerTarget, type Prober } from './prober.ts';
+import { handlerTarget, type Prober, revealed } from './prober.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
 
 interface Hooked {
   readonly pod: Stored<'Pod'>;
   readonly lifecycle: PodLifecycle;
   readonly prober: Prober;
+  readonly objects: Pick<ObjectView, 'get'>;
 }
 
 /** A postStart hook has no timeout, so this is the longest time that a timer can count. */
 const ENDLESS_MS = 2 ** 31 - 1;
 
 export async function runHook(
-  { pod, lifecycle, prober }: Hooked,
+  { pod, lifecycle, prober, objects }: Hooked,
   { name, id, kind, limitMs = ENDLESS_MS }: Extract<ContainerAction, { type: 'run-hook' }>,
   clock: Clock,
   signal: AbortSignal,
@@ -42,7 +44,7 @@ export async function runHook(
   }
   const target = handlerTarget(handler, limitMs, spec, id, lifecycle.sandbox.sandbox);
   if (!target.ok) return ended(target.error.message);
-  const { value } = target;
+  const value = revealed(target.value, spec, { pod, objects });
   const asked = value.type === 'http' ? { ...value, isHook: true } : value;
   const outcome = await prober.probe(asked, signal);
   const isWarning = typeof outcome === 'object' && 'warning' in outcome;

@@ -23,7 +23,7 @@ import {
   messagesOfServers,
   type PodEventMessage,
 } from './event-messages.ts';
-import { probeTarget } from './prober.ts';
+import { probeTarget, revealed } from './prober.ts';
 import { missingPullSecrets } from '../../../objects/images/pull-credentials.ts';
 import type { ProbeOutcome } from './probe-result.ts';
 import { withTerminationMessage } from './termination-message.ts';
@@ -310,7 +310,7 @@ function runProbe(
   ctx.run(
     async (signal): Promise<ProbeOutcome> => {
       const endWatch = driver.watchFreezes?.(id);
-      const outcome = await prober.probe(target.value, signal);
+      const outcome = await prober.probe(revealed(target.value, spec, state), signal);
       const wasFrozen = endWatch?.() === true;
       return wasFrozen && typeof outcome === 'string'
         ? { unknown: 'the container was frozen for a backup' }

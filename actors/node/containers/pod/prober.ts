@@ -8,6 +8,9 @@ import { expandVariables } from '../manifest/variable-expansion.ts';
 import type { ProbeOutcome } from './probe-result.ts';
 import { timeoutMs } from './probe-state.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
+import type { ObjectView } from '../../../objects/objects.ts';
+import { revealCommand } from '../../../kinds/pod/concealed-command.ts';
+import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
 
 export type ProbeTarget =
   | {
@@ -74,6 +77,23 @@ export const probeTarget = (
   sandbox: Pick<PodSandbox, 'address' | 'ports'>,
 ): Result<ProbeTarget> =>
   handlerTarget(expanded(probe, container), timeoutMs(probe), container, containerId, sandbox);
+
+/** The target with the real words of a command that is concealed in one of the container's Secrets. */
+export function revealed(
+  target: ProbeTarget,
+  { envFrom = [] }: Container,
+  { pod, objects }: { readonly pod: Stored<'Pod'>; readonly objects: Pick<ObjectView, 'get'> },
+): ProbeTarget {
+  if (target.type !== 'exec') return target;
+  const valueOf = (variable: string): string | undefined => {
+    const encoded = envFrom
+      .map(({ secretRef }) => objects.get('Secret', pod.metadata.namespace, secretRef?.name ?? ''))
+      .map((secret) => (secret && !isClosed(secret) ? secret.data?.[variable] : undefined))
+      .findLast((value) => value !== undefined);
+    return encoded && Buffer.from(encoded, 'base64').toString();
+  };
+  return { ...target, command: revealCommand(target.command, valueOf) };
+}
 
 /** Errors: invalid (an undeclared port name, or no action). */
 export function handlerTarget(

@@ -18,6 +18,7 @@ import type { HostPathType } from './host-path-type.ts';
 import { projectedFiles } from './projected-files.ts';
 import { secretFiles } from './secret-files.ts';
 import type { VolumeFile, VolumeDependencies } from './volume-file.ts';
+import { fileOwnerOf } from '../../../kinds/pod/file-owners.ts';
 
 export interface FilesPlan {
   readonly type: 'files';
@@ -57,7 +58,10 @@ function plan(pod: Stored<'Pod'>, volume: Volume, sources: VolumeDependencies): 
   if (configMap !== undefined) return files(configMapFiles(pod, configMap, sources), false);
   if (secret !== undefined) {
     const { secretName, ...rest } = secret;
-    return files(secretFiles(pod, { name: secretName ?? '', ...rest }, sources), true);
+    const found = secretFiles(pod, { name: secretName ?? '', ...rest }, sources);
+    const user = fileOwnerOf(pod, volume.name);
+    if (!found.ok || user === undefined) return files(found, true);
+    return files(ok(found.value.map((file) => ({ ...file, user }))), true);
   }
   if (downwardAPI !== undefined) return files(downwardFiles(pod, downwardAPI, sources), false);
   if (projected !== undefined) return files(projectedFiles(pod, projected, sources), true);

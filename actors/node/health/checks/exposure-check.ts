@@ -2,8 +2,8 @@
 
 import type { CheckResult } from '../../../objects/health/finding.ts';
 import type { Check, Examination, ExaminedPeer } from '../examination.ts';
-import { databaseOf, type PublishedPort } from '../published-ports.ts';
-import { listText } from './firewall-remedies.ts';
+import { databaseOf, type ExaminedPort } from '../published-ports.ts';
+import { listText } from '../../../objects/routing/firewall-remedies.ts';
 
 /** An entry of `status.exposed` in `skein doctor -o json`. */
 export interface ExposedPort {
@@ -18,16 +18,17 @@ export interface ExposedPort {
 
 type Access = 'open' | 'restricted' | 'closed';
 
-function accessAt({ name, machine }: ExaminedPeer, published: PublishedPort): Access {
+function accessAt({ name, machine }: ExaminedPeer, published: ExaminedPort): Access {
   const { port, protocol, families, node = name, hasSourceRanges } = published;
-  if (node !== name || machine?.engines.length === 0) return 'closed';
+  const byDefault = published.byDefault.get(name);
+  if (node !== name || machine?.engines.length === 0 || byDefault === 'closed') return 'closed';
   const denials = (machine?.firewall?.denied ?? []).filter(
     (one) => one.protocol === protocol.toLowerCase() && one.first <= port && port <= one.last,
   );
   const coverAll = (some: typeof denials): boolean =>
     families.every((family) => some.some((one) => one.family === family));
   if (coverAll(denials.filter(({ isForAll }) => isForAll))) return 'closed';
-  return hasSourceRanges || coverAll(denials) ? 'restricted' : 'open';
+  return hasSourceRanges || byDefault !== undefined || coverAll(denials) ? 'restricted' : 'open';
 }
 
 /** The ports of Services and pods, then those of the peers and of Ingresses. */
@@ -73,7 +74,7 @@ export const databaseCheck: Check = ({ peers, published = [] }) => {
       severity: 'note',
       peers: at.map(({ name }) => name),
       about: owner,
-      sentence: `${databaseOf(all[0]!)} of ${owner} is reachable from outside at ${ports.length > 1 ? 'ports' : 'port'} ${listText(ports)}, even if a firewall denies by default`,
+      sentence: `${databaseOf(all[0]!)} of ${owner} is reachable from outside at ${ports.length > 1 ? 'ports' : 'port'} ${listText(ports)}`,
       remedy: `if only pods need it, use a Service of type ClusterIP (in a Compose file, remove its \`ports\`); otherwise ${deny}`,
     };
   });

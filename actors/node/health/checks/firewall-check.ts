@@ -3,7 +3,7 @@
 import type { CheckResult } from '../../../objects/health/finding.ts';
 import { OWN_TRAFFIC_MARK } from '../../../objects/routing/host-firewall.ts';
 import type { Check } from '../examination.ts';
-import { listText, openingRemedy, openingsOf } from './firewall-remedies.ts';
+import { listText, openingRemedy, openingsOf } from '../../../objects/routing/firewall-remedies.ts';
 
 function forwardingRemedy(kind: string | undefined): string {
   if (kind === 'firewalld') {

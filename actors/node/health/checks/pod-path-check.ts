@@ -3,7 +3,7 @@
 import type { CheckResult } from '../../../objects/health/finding.ts';
 import type { Check } from '../examination.ts';
 import type { MachineSurvey } from '../machine-survey.ts';
-import { listText, openingRemedy } from './firewall-remedies.ts';
+import { listText, openingRemedy } from '../../../objects/routing/firewall-remedies.ts';
 
 /** The network interface for pod traffic that is tunnelled over the mesh; see actors/node/routing/pod-network/. */
 const MESH_LINK = 'skein-mesh';

@@ -4,7 +4,7 @@ import type { CheckResult } from '../../../objects/health/finding.ts';
 import { isPrivate } from '../../../objects/routing/machine-ports.ts';
 import type { Check, Examination } from '../examination.ts';
 
-function unencrypted({ peers, replicaPairs = [] }: Examination): readonly CheckResult[] {
+function unencrypted({ peers, replicaPairs = [], trustsLan }: Examination): readonly CheckResult[] {
   const machines = new Map(peers.map(({ name, machine }) => [name, machine]));
   const isWired = (from: string, to: string): boolean =>
     machines.get(from)?.wiredReplicas?.includes(to) === true;
@@ -13,20 +13,21 @@ function unencrypted({ peers, replicaPairs = [] }: Examination): readonly CheckR
     // A machine that is down sends nothing, and the volume is reported as degraded.
     if (!nodes.every((node) => machines.get(node) !== undefined)) return [];
     if (isWired(one, other) && isWired(other, one)) return [];
-    const exposed = addresses.find((address) => !isPrivate(address));
-    const where =
-      exposed === undefined ? 'over the private network' : `using the public address ${exposed}`;
-    const otherwise =
-      exposed === undefined
-        ? 'trust that network'
-        : 'use a private network: skein install --internal-ip ADDRESS';
+    const isTrusted = trustsLan === true && addresses.every(isPrivate);
+    const finding = { check: 'copies', peers: nodes };
+    if (isTrusted) {
+      const sentence = `${one} and ${other} replicate volumes unencrypted, over the trusted LAN`;
+      return [{ ...finding, severity: 'note', sentence }];
+    }
+    const otherwise = addresses.every(isPrivate)
+      ? 'if nobody else can read the LAN: skein network set --trusted-lan yes'
+      : 'use a private network: skein install --internal-ip ADDRESS';
     return [
       {
-        check: 'copies',
-        severity: 'note',
-        peers: nodes,
-        sentence: `${one} and ${other} replicate volumes unencrypted, ${where}`,
-        remedy: `give their pods a WireGuard path, which volumes then use too (see docs/concepts/storage.md), or ${otherwise}`,
+        ...finding,
+        severity: 'fault',
+        sentence: `${one} and ${other} have no WireGuard path, without which the replicas of their volumes cannot connect`,
+        remedy: `install wireguard-tools on both, and open the UDP ports of the pod network between them; or ${otherwise}`,
       },
     ];
   });

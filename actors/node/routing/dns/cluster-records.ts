@@ -2,6 +2,7 @@
 //
 //   SERVICE.NAMESPACE.svc                   its cluster addresses; headless: its ready pods; ExternalName: a CNAME
 //   ALIAS.NAMESPACE.svc                     the same, for a name in the Service's annotation
+//   NAME.NAMESPACE.svc                      the same, for a Service of another namespace on a shared network
 //   HOST.SERVICE.NAMESPACE.svc              one pod of the Service
 //   _PORT._PROTOCOL.SERVICE.NAMESPACE.svc   the SRV record of a named port
 //   A-B-C-D.NAMESPACE.pod                   the address A.B.C.D; likewise for IPv6
@@ -11,7 +12,7 @@ import type { SrvData } from 'dns-packet';
 import { CLUSTER_DOMAIN } from '../../../objects/routing/cluster-addresses.ts';
 import { isIpAddress, isIpv4, isIpv6, withoutLeadingZeros } from '../../../values/ip-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { ALIAS_LABELS_LIMIT } from '../../../kinds/core/service-annotations.ts';
+import { ALIAS_LABELS_LIMIT, sharedNetworksIn } from '../../../kinds/core/service-annotations.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { RemoteZones } from '../federation/remote-zones.ts';
 import { slicesForDns } from '../federation/spread-routes.ts';
@@ -61,7 +62,21 @@ export function recordsAt(
   const service = view.get('Service', namespace, name);
   const records = service && serviceRecords(service, inside, view);
   if (records !== undefined || (service && ownsName(service, inside, view))) return records;
-  return aliasRecords(labels, view);
+  const isShort = inside.length === 0;
+  return aliasRecords(labels, view) ?? (isShort ? sharedRecords(name, namespace, view) : undefined);
+}
+
+/** Only for names without a dot, so that no project can take over another's lookups of an outside host. */
+function sharedRecords(
+  name: string,
+  namespace: string,
+  view: NameView,
+): readonly ClusterRecord[] | undefined {
+  const own = view.listLeadingTo('Service', { sharedFrom: namespace });
+  const [oldest] = [...new Set(own.flatMap(sharedNetworksIn))]
+    .flatMap((network) => view.listLeadingTo('Service', { sharedName: `${name} ${network}` }))
+    .toSorted((a, b) => (seniorityOf(a) < seniorityOf(b) ? -1 : 1));
+  return oldest && serviceRecords(oldest, [], view);
 }
 
 function aliasRecords(

@@ -1,4 +1,4 @@
-// Lets pod and Service traffic through a host firewall that denies by default, and applies its explicit denials. Pure.
+// Lets pod traffic through a host firewall that denies by default, and applies the firewall's rules to published ports. Pure.
 //
 //   Skein's table marks its own packets -> the firewall's rules -> one rule accepts the mark -> Skein's table clears it
 //
@@ -15,6 +15,8 @@ import {
   FURTHER_SET,
   nftRules,
   withFurtherAddresses,
+  defaultRulesOf,
+  type FlatRule,
 } from '../../../objects/routing/firewall-denials.ts';
 import {
   catchAllOf,
@@ -34,6 +36,8 @@ const OTHER_MARKS = '0xffffefff';
 export type FirewallSettings = Pick<ZoneNetwork, 'pods' | 'podPort' | 'trustsLan'> & {
   /** The machine's internal and public addresses. */
   readonly primaryAddresses?: readonly string[];
+  /** The published ports that pass a default denial without a rule. Default: none. */
+  readonly exceptions?: 'all' | readonly { readonly protocol: string; readonly port: number }[];
 };
 
 /** Packets of the zone's pods and machines. A source address proves that only on a trusted LAN, or with another CNI. */
@@ -111,20 +115,36 @@ export const firewallRuleSection: RuleSection = {
 type Addition = Extract<RulesetChange, { readonly type: 'element' | 'chain' }>;
 export type FirewallContent = readonly Addition[];
 
+/** The rules of each chain that denies by default, after those that let the exceptions pass. */
+function defaultsOf(
+  chains: readonly FirewallChain[],
+  exceptions: NonNullable<FirewallSettings['exceptions']>,
+): readonly (readonly FlatRule[])[] {
+  if (exceptions === 'all') return [];
+  const passing = exceptions.map(({ protocol, port }): FlatRule => ({
+    protocols: [protocol.toLowerCase()],
+    conditions: [{ field: 'port', values: [String(port)], isNegated: false }],
+    verdict: 'allow',
+  }));
+  return chains
+    .map(defaultRulesOf)
+    .filter((rules) => rules.length > 0)
+    .map((rules) => [...passing, ...rules]);
+}
+
 /** The elements and chains that Skein's table of this family needs for this firewall. */
 export function firewallContent(
   family: Family,
   firewall: readonly FirewallChain[],
-  { pods, podPort, trustsLan, primaryAddresses = [] }: FirewallSettings,
+  { pods, podPort, trustsLan, primaryAddresses = [], exceptions = [] }: FirewallSettings,
 ): readonly Addition[] {
   const chains = firewall.filter((chain) => chain.family === family);
   // A connection must pass each base chain, so each has a chain of its own, from which an exception returns.
-  const denials = chains
-    .map((chain) =>
-      denialsOf(chain)
-        .flatMap((rule) => withFurtherAddresses(rule, primaryAddresses))
-        .flatMap((rule) => nftRules(family, rule)),
-    )
+  const explicit = chains.map((chain) =>
+    denialsOf(chain).flatMap((rule) => withFurtherAddresses(rule, primaryAddresses)),
+  );
+  const denials = [...explicit, ...defaultsOf(chains, exceptions)]
+    .map((rules) => rules.flatMap((rule) => nftRules(family, rule)))
     .filter((rules) => rules.length > 0)
     .map((rules, index) => ({ type: 'chain', name: `firewall-denials-${index}`, rules }) as const);
   if (denials.length === 0 && !chains.some(deniesByDefault)) return [];

@@ -8,6 +8,7 @@ import {
   firewallChains,
   LIST_FIREWALL,
   splitListing,
+  type FirewallChain,
 } from '../../../objects/routing/host-firewall.ts';
 import type { FirewallListing } from '../../../objects/routing/host-firewall.ts';
 import type { Family, Ruleset, RulesetChange } from './ruleset.ts';
@@ -17,6 +18,8 @@ export interface FirewallSync {
   readonly initial: (family: Family) => readonly RulesetChange[];
   /** Whether Skein's table has any content for a firewall. */
   readonly isApplied: () => boolean;
+  /** The firewall as it was last listed. */
+  readonly chains: () => readonly FirewallChain[];
   readonly check: (rules: Pick<Ruleset, 'change' | 'settled'>) => Promise<void>;
 }
 
@@ -54,6 +57,7 @@ export async function startFirewallSync(
   return {
     initial: (family) => applied.get(family) ?? [],
     isApplied: () => [...applied.values()].some((content) => content.length > 0),
+    chains: () => firewallChains(known),
     check: async (rules) => {
       const listing = await list();
       for (const [family, old] of applied) {

@@ -2,7 +2,12 @@
 
 import type { Family, Ruleset, RuleSection } from './ruleset.ts';
 
-const SET = 'metadata';
+/** The addresses, on a machine that lets no pod reach them. */
+const CLOSED = 'metadata';
+/** The addresses, once the zone guards them. */
+const GUARDED = 'guarded-metadata';
+/** The local pods whose namespace may reach them. */
+export const METADATA_CLIENTS = 'metadata-clients';
 
 /** All of IPv4's link-local range, and the addresses outside it of Alibaba, AWS, Google, Scaleway and Akamai. */
 const ADDRESSES: Readonly<Record<Family, readonly string[]>> = {
@@ -12,17 +17,44 @@ const ADDRESSES: Readonly<Record<Family, readonly string[]>> = {
 
 /** The machine's own programs, and pods in its network namespace, are not forwarded, so they keep their access. */
 export const metadataRuleSection: RuleSection = {
-  sets: (family) => ({
-    [`set ${SET}`]: `type ${family === 'ip' ? 'ipv4_addr' : 'ipv6_addr'}; flags interval;`,
+  sets: (family) => {
+    const type = `type ${family === 'ip' ? 'ipv4_addr' : 'ipv6_addr'};`;
+    return {
+      [`set ${CLOSED}`]: `${type} flags interval;`,
+      [`set ${GUARDED}`]: `${type} flags interval;`,
+      [`set ${METADATA_CLIENTS}`]: type,
+    };
+  },
+  chains: (family) => ({
+    'guard-metadata': [
+      // Clouds serve DNS and the time at these addresses too.
+      'meta l4proto { tcp, udp } th dport 53 return',
+      'udp dport 123 return',
+      `${family} saddr @${METADATA_CLIENTS} return`,
+      // The machine may also forward for others, such as Docker's containers.
+      `${family} saddr @own-pods reject`,
+      `${family} saddr @pods-here reject`,
+    ],
   }),
-  chains: () => ({}),
-  hooks: (family) => ({ 'before-pass': [`${family} daddr @${SET} reject`] }),
+  hooks: (family) => ({
+    'before-pass': [
+      `${family} daddr @${CLOSED} reject`,
+      `${family} daddr @${GUARDED} jump guard-metadata`,
+    ],
+  }),
 };
 
-export function blockMetadata(rules: Pick<Ruleset, 'change'>): void {
-  for (const family of ['ip', 'ip6'] as const)
-    rules.change(
-      family,
-      ADDRESSES[family].map((key) => ({ type: 'element', in: SET, key })),
-    );
-}
+const fill =
+  (set: string) =>
+  (rules: Pick<Ruleset, 'change'>): void => {
+    for (const family of ['ip', 'ip6'] as const)
+      rules.change(
+        family,
+        ADDRESSES[family].map((key) => ({ type: 'element', in: set, key })),
+      );
+  };
+
+/** Blocks the addresses for all pods. */
+export const blockMetadata = fill(CLOSED);
+/** Blocks the addresses for the pods of namespaces without a grant. */
+export const guardMetadata = fill(GUARDED);

@@ -12,6 +12,7 @@ import type { EndpointSelectionMode } from './ruleset.ts';
 import { ruleSections } from './rule-sections.ts';
 import { createTableState } from './table-state.ts';
 import { createRulesetWriter, type RulesetWriter } from './ruleset-writer.ts';
+import type { FirewallChain } from '../../../objects/routing/host-firewall.ts';
 
 /** The machine's nftables adapter. */
 export interface HostNftables {
@@ -42,13 +43,14 @@ export interface OpenedNftables extends Pick<HostNftables, 'shell' | 'hasShortWa
 
 /**
  * Undefined if Services go through the userspace proxy instead, which is logged with the reason. `settings` are read
- * again each time, since users may change them.
+ * again each time, since users may change them. `onFirewall` is called after each check of the host firewall.
  */
 export async function openNftables(
   open: OpenHostNftables,
   settings: () => ZoneNetwork & FirewallSettings,
   clock: Clock,
   log: Logger,
+  onFirewall: (chains: readonly FirewallChain[]) => Promise<unknown> = () => Promise.resolve(),
 ): Promise<OpenedNftables | undefined> {
   const network = settings();
   const families = [...new Set([...network.services, ...network.pods].map(familyOf))];
@@ -71,6 +73,7 @@ export async function openNftables(
     void once('firewall', async () => {
       if (firewall.isApplied() || (await mayHaveFirewall?.()) !== false)
         await firewall.check(rules);
+      await onFirewall(firewall.chains());
     });
   const rules = createRulesetWriter({
     program,

@@ -39,7 +39,7 @@ export interface KnownPaths {
   readonly to: (peer: PeerId) => PodPath;
   /**
    * Whether WireGuard is the path to a machine, or was until recently. It stays true while pods briefly fall back to
-   * the mesh, because the fallback of volume replicas is unencrypted.
+   * the mesh, because volume replicas cannot use that.
    */
   readonly isWired: (peer: PeerId) => boolean;
   /** The initial WireGuard endpoint of a machine. */

@@ -4,7 +4,12 @@
 import type { RuleSection } from '../nftables/ruleset.ts';
 import { MASQUERADE } from '../services/base-rules.ts';
 import { INNER_PORTS } from './overlay-links.ts';
-import { REPLICA_MARK, replicaOutputRules } from './replica-tunnel.ts';
+import {
+  REPLICA_MARK,
+  replicaOutputRules,
+  SEALED_REPLICAS,
+  UNENCRYPTED_REPLICA_RULES,
+} from './replica-tunnel.ts';
 import { CARRIER_ADDRESS } from './route-plan.ts';
 
 const { frames, carrier } = INNER_PORTS;
@@ -30,10 +35,12 @@ export const podNetworkRuleSection: RuleSection = {
       // The address of this machine's volume replicas, and those that it reaches through WireGuard.
       'set own-replicas': `type ${type};`,
       'set wired-replicas': `type ${type};`,
+      [`set ${SEALED_REPLICAS}`]: `type ${type};`,
     };
   },
   chains: (family) => ({
     refuse: ['meta l4proto tcp reject with tcp reset', 'reject'],
+    'unencrypted-replica': UNENCRYPTED_REPLICA_RULES,
     // MSS clamping: paths have different MTUs, and not every network reports that to senders.
     fit: [
       `${family} saddr @all-pods tcp option maxseg size set rt mtu`,

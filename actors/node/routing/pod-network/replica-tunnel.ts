@@ -68,6 +68,15 @@ export const replicaRoutingFacts = (printed: string): readonly string[] =>
 
 export const REMOVE_REPLICA_ROUTING = `for v in -4 -6; do ip $v rule del ${RULE}; ip $v route flush table ${TABLE}; done 2>/dev/null`;
 
+/** The set of the machines to which no volume is replicated outside the tunnel. */
+export const SEALED_REPLICAS = 'sealed-replicas';
+
+/** Only a connection that an earlier release began outside the tunnel may go on there. */
+export const UNENCRYPTED_REPLICA_RULES: readonly string[] = [
+  'tcp flags & syn == syn drop',
+  `ct mark & ${REPLICA_MARK} != 0 drop`,
+];
+
 /** Either end may have accepted a connection. */
 const matching = (addresses: string, then: string): readonly string[] =>
   ['dport', 'sport'].map((port) => `${addresses} tcp ${port} ${REPLICATION_PORTS} ${then}`);
@@ -81,7 +90,11 @@ export const replicaOutputRules = (family: Family): readonly string[] => {
   return [
     ...matching(
       `${own} ${family} daddr @wired-replicas`,
-      `meta mark set meta mark | ${REPLICA_MARK}`,
+      `meta mark set meta mark | ${REPLICA_MARK} ct mark set ct mark | ${REPLICA_MARK}`,
+    ),
+    ...matching(
+      `${family} daddr @${SEALED_REPLICAS} meta mark & ${REPLICA_MARK} == 0`,
+      'jump unencrypted-replica',
     ),
     ...matching(
       `tcp flags syn ${own} ${family} daddr != @members`,

@@ -9,13 +9,15 @@ import { ok } from '../../../../runtime/index.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import { sameValue } from '../../../kinds/rules/field-rules.ts';
 import type { ObjectChange, ObjectView } from '../../../objects/objects.ts';
-import type { Family, Ruleset } from '../nftables/ruleset.ts';
+import type { Family, Ruleset, RulesetChange } from '../nftables/ruleset.ts';
 import type { PodPaths } from '../pod-network/pod-paths.ts';
 import { createKernelPolicies, type KernelPolicies } from './kernel-policies.ts';
 import type { PodChainOptions } from './pod-chains.ts';
 import { addressesOfPod, CLUSTER_POLICY } from './policies-in-view.ts';
 import type { RunningPods } from './running-pods.ts';
 import type { TrafficPolicy } from './traffic-policy.ts';
+import { createMetadataClients } from './metadata-clients.ts';
+import { mayReachMetadata } from '../../../objects/access/metadata-access.ts';
 
 /** Changes within this time are handled together. */
 const SETTLE_MS = 20;
@@ -37,6 +39,7 @@ export interface PolicyMemory {
   readonly node: string;
   readonly pods: RunningPods;
   readonly families: ReadonlyMap<Family, KernelPolicies>;
+  readonly metadataClients: ReadonlyMap<Family, () => readonly RulesetChange[]>;
 }
 
 export function createPolicyMemory(
@@ -50,7 +53,10 @@ export function createPolicyMemory(
     const options = { family, node, view, pods, isDirect, ...limits };
     return [family, createKernelPolicies(options)] as const;
   });
-  return { node, pods, families: new Map(families) };
+  const metadataClients = FAMILIES.map(
+    (family) => [family, createMetadataClients(family, node, view, pods)] as const,
+  );
+  return { node, pods, families: new Map(families), metadataClients: new Map(metadataClients) };
 }
 
 export type PolicyMessage =
@@ -137,6 +143,18 @@ export const policiesActor: Actor<PolicyMessage, PolicyState, PolicyOptions> = {
 
 function renew({ rules, memory }: PolicyOptions): void {
   for (const [family, policies] of memory.families) rules.change(family, policies.renew());
+  syncMetadataClients({ rules, memory });
+}
+
+/** Returns whether anything has changed. */
+function syncMetadataClients({ rules, memory }: Pick<PolicyOptions, 'rules' | 'memory'>): boolean {
+  let hasChanged = false;
+  for (const [family, follow] of memory.metadataClients) {
+    const changes = follow();
+    if (changes.length > 0) rules.change(family, changes);
+    hasChanged ||= changes.length > 0;
+  }
+  return hasChanged;
 }
 
 function reportNew(state: PolicyState, ctx: Context<PolicyMessage>): PolicyState {
@@ -162,9 +180,11 @@ function handlePodStart(
   const { memory, changes, rules } = state;
   for (const other of [uid, ...memory.pods.started(uid, addresses)]) changes.pods.add(other);
   changes.areRulesNew = true;
+  // The pod may be a client, or have the address of one that has ended.
+  const hasNewClients = syncMetadataClients(state);
   refresh(state);
   const isCovered = [...memory.families.values()].some((policies) => policies.isCovered(uid));
-  if (!isCovered) return replyTo.tell(ok(undefined));
+  if (!isCovered && !hasNewClients) return replyTo.tell(ok(undefined));
   // The pod gets its reply even if this actor restarts meanwhile.
   ctx.run(
     async () => replyTo.tell(await rules.settled()),
@@ -182,6 +202,7 @@ function refresh({ changes: pending, memory, rules }: PolicyState): void {
   const { areRulesNew, areNodesNew, pods } = pending;
   if (!areRulesNew && !areNodesNew && pods.size === 0) return;
   Object.assign(pending, { areRulesNew: false, areNodesNew: false, pods: new Set() });
+  if (areRulesNew) syncMetadataClients({ rules, memory });
   for (const [family, policies] of memory.families) {
     const changes = policies.follow({ areRulesNew, areNodesNew, pods });
     if (changes.length > 0) rules.change(family, changes);
@@ -211,7 +232,7 @@ function watchChanges(
       for (const uid of uids) pending.pods.add(uid);
       pending.areRulesNew ||= isHere;
     } else if (kind === 'Namespace') {
-      if (sameValue(object?.metadata.labels, previous?.metadata.labels)) return;
+      if (sameValue(seenOfNamespace(object), seenOfNamespace(previous))) return;
       pending.areRulesNew = true;
       addPods(view.list('Pod', key.name));
     } else if (kind === 'Node') {
@@ -243,6 +264,11 @@ const seenOfPod = (object: Change): unknown => {
   const pod = object as Stored<'Pod'> | undefined;
   return pod && [pod.metadata.labels, nodeOf(pod), addressesOfPod(pod)];
 };
+
+const seenOfNamespace = (object: Change): unknown => [
+  object?.metadata.labels,
+  mayReachMetadata(object),
+];
 
 const seenOfNode = (object: Change): unknown => [
   object?.metadata.labels,

@@ -16,6 +16,7 @@ import { mirrorModeOf } from '../../../objects/federation/mirrored-kinds.ts';
 import { PREVIOUS_CLASSES } from '../../../kinds/core/previous-classes.ts';
 import { SHARE_WITH } from '../../../objects/federation/private-namespaces.ts';
 import { raiseToFloor, SECURITY_FLOOR } from './security-floor.ts';
+import { INHERITED_PREFIX } from '../../../objects/access/namespace-grants.ts';
 
 /** The annotations that each zone's own controllers write, which are not mirrored. */
 const OWN_ANNOTATIONS = [
@@ -26,6 +27,7 @@ const OWN_ANNOTATIONS = [
   VIRTUAL_IP_ADDRESSES,
   PREVIOUS_CLASSES,
   SECURITY_FLOOR,
+  INHERITED_PREFIX,
 ];
 const isOwn = ([name]: readonly [string, string]): boolean =>
   OWN_ANNOTATIONS.some((prefix) => name.startsWith(prefix));

@@ -245,6 +245,8 @@ export const DEFAULT_ROLES: readonly ClusterRole[] = [
   role('skein:maintenance', [
     rule(['get', 'list', 'create', 'delete'], 'skein.dev', 'maintenances'),
   ]),
+  // A deployment needs the pod ranges to isolate its project.
+  role('skein:network-viewer', [rule(['get'], 'skein.dev', 'networks')]),
   // Search results contain only logs that other rules let the user read.
   role('skein:log-search', [rule(['list'], 'skein.dev', 'logs')]),
   role('skein:metrics-questions', [{ ...paths('/prometheus/*'), verbs: ['get', 'post'] }]),
@@ -270,6 +272,7 @@ export const DEFAULT_BINDINGS: readonly ClusterRoleBinding[] = [
   binding('skein:peer', 'skein:peers'),
   binding('skein:user-management', 'system:authenticated'),
   binding('skein:maintenance', 'system:authenticated'),
+  binding('skein:network-viewer', 'system:authenticated'),
   binding('skein:log-search', 'system:authenticated'),
   binding('skein:metrics-questions', 'system:authenticated'),
 ];

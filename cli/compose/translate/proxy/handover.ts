@@ -89,6 +89,7 @@ function reportHiddenProtections(read: readonly ProxyRoute[], warn: Reporter['wa
     const covering = visible.filter((route) => covers(route, hidden) && route.tls === hidden.tls);
     if (covering.length > 0 && !covering.some(isGuarded))
       warn(
+        'open-as-before',
         hidden.at,
         `does not protect ${routeUrl(hidden)}: as under the proxy, the open route ${routeUrl(covering[0]!)} comes first. Give the protected one a higher priority`,
       );
@@ -107,6 +108,7 @@ function reportAddressMatches(read: readonly ProxyRoute[], warn: Reporter['warn'
     );
     if (hasNext)
       warn(
+        'not-served',
         route.at,
         `refuses other addresses at ${routeUrl(route)}, which the proxy passes to its next router: to serve them, remove this router`,
       );
@@ -133,6 +135,7 @@ function settle(
     const { at, host, closed, service } = route;
     if (!isHostName(host)) {
       warn(
+        'not-served',
         at,
         `is not served, since it ${host === '' ? 'names no host' : `has the host ${host}`}: set ${EXTENSION}.host`,
       );
@@ -140,7 +143,8 @@ function settle(
     }
     const answers = runs(service) || route.redirect !== undefined;
     const why = closed ?? (answers ? undefined : 'no service of this project answers it');
-    if (why !== undefined) warn(at, `leads to ${routeUrl(route)}, which is not served: ${why}`);
+    if (why !== undefined)
+      warn('not-served', at, `leads to ${routeUrl(route)}, which is not served: ${why}`);
     if (runs(service)) return [{ ...route, service }];
     const neighbours = routes.filter(
       (other) => runs(other.service) && (answers || covers(other, route)),
@@ -166,11 +170,13 @@ export function handOver(input: TranslationInput, reporter: Reporter): Handover 
   const guarded = read.filter(isGuarded);
   if (isReplaced && read.length === 0)
     reporter.warn(
+      'not-served',
       [EXTENSION, 'replace_proxy'],
       `finds no route of Traefik, nginx-proxy or caddy-docker-proxy: set ${EXTENSION}.host on the services that visitors open`,
     );
   if (isReplaced && read.length > 0 && replacedProxies(project).length === 0)
     reporter.warn(
+      'proxy-unseen',
       [EXTENSION, 'replace_proxy'],
       "cannot see the proxy's own configuration, since the project has no proxy: if that protects a route, set x-skein.password or x-skein.allow",
     );
@@ -192,6 +198,10 @@ export function handOver(input: TranslationInput, reporter: Reporter): Handover 
     return at === undefined || proxies.length > 0 ? [] : [['services', key, ...at]];
   });
   if (first !== undefined)
-    reporter.warn(first, `is for a proxy that reads it from Docker, and has no effect. ${advice}`);
+    reporter.warn(
+      'no-effect',
+      first,
+      `is for a proxy that reads it from Docker, and has no effect. ${advice}`,
+    );
   return { routes: [], guarded };
 }

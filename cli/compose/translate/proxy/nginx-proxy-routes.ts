@@ -68,6 +68,7 @@ function withProxyFiles(input: ProxyInput, route: Route, at: KeyPath): Route {
     return { ...route, closed: `the nginx directives in ${restricted.path} cannot be translated` };
   for (const { path } of snippets.filter(({ text }) => DIRECTIVE.test(text)))
     input.warn(
+      'proxy-setting',
       at,
       `is served without the nginx directives in ${path}: x-skein has \`max_body\` and \`timeout\``,
     );
@@ -94,7 +95,11 @@ function routesOfService(
   const variable = (name: string): string | undefined => environment[name] || undefined;
   const at = (name: string): readonly string[] => ['services', key, 'environment', name];
   if (variable('VIRTUAL_HOST_MULTIPORTS') !== undefined)
-    input.warn(at('VIRTUAL_HOST_MULTIPORTS'), 'is not served: use VIRTUAL_HOST or x-skein.host');
+    input.warn(
+      'not-served',
+      at('VIRTUAL_HOST_MULTIPORTS'),
+      'is not served: use VIRTUAL_HOST or x-skein.host',
+    );
   const hosts = listOf(variable('VIRTUAL_HOST')?.toLowerCase());
   const method = variable('HTTPS_METHOD') ?? input.proxy?.service.environment?.['HTTPS_METHOD'];
   const hasCertificate =

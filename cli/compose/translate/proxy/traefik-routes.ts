@@ -178,7 +178,7 @@ function routesOfRouter(reading: Reading, source: Source, name: string): readonl
   const router = below(source.settings, `http.routers.${name}`);
   const at = source.locate(`http.routers.${name}.`);
   const warn = (text: string): readonly ProxyRoute[] => {
-    input.warn(at, text);
+    input.warn('not-served', at, text);
     return [];
   };
   const rule = router.get('rule');
@@ -199,7 +199,8 @@ function routesOfRouter(reading: Reading, source: Source, name: string): readonl
       candidates.flatMap(({ settings }) => [...below(settings, `http.middlewares.${middleware}`)]),
     );
   };
-  const leaveOut = (what: string): void => input.warn(at, `is served without ${what}`);
+  const leaveOut = (what: string): void =>
+    input.warn('proxy-setting', at, `is served without ${what}`);
   const backend = backendOf(input, source, router.get('service'), sources, leaveOut);
   const priority = Number(router.get('priority')) || rule.length;
   return entries.flatMap((entry) =>
@@ -261,16 +262,19 @@ export function traefikRoutes(input: ProxyInput): readonly ProxyRoute[] {
     const isApplication = key !== undefined && key !== input.proxy?.key;
     if (hasDefaultRule && isApplication && below(settings, 'http.routers').size === 0)
       input.warn(
+        'not-served',
         ['services', key],
         "is not served by the proxy's defaultRule: if visitors open it, set x-skein.host",
       );
     for (const protocol of namesIn(settings).filter((one) => one === 'tcp' || one === 'udp'))
       input.warn(
+        'not-served',
         locate(protocol),
         `is not served, since the ingress takes only HTTP: publish the port with \`ports\``,
       );
     if (namesIn(settings).includes('frontend'))
       input.warn(
+        'not-served',
         locate('frontend'),
         'is for Traefik 1, and is not served: set x-skein.host, with its `password` or `allow` if the route has one',
       );

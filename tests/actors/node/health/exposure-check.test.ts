@@ -5,10 +5,7 @@ import {
   databaseCheck,
   exposedPorts,
 } from '../../../../actors/node/health/checks/exposure-check.ts';
-import {
-  openingRemedy,
-  openingsOf,
-} from '../../../../actors/node/health/checks/firewall-remedies.ts';
+import { openingRemedy, openingsOf } from '../../../../actors/objects/routing/firewall-remedies.ts';
 import type { Examination } from '../../../../actors/node/health/examination.ts';
 import type { MachineSurvey } from '../../../../actors/node/health/machine-survey.ts';
 import { publishedPorts } from '../../../../actors/node/health/published-ports.ts';
@@ -18,9 +15,13 @@ const service = {
   spec: { ports: [{ port: 5432, nodePort: 30432 }] },
   status: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } },
 };
-const published = publishedPorts({
-  list: (kind: string) => (kind === 'Service' ? [service] : []),
-} as never);
+const published = publishedPorts(
+  {
+    get: () => undefined,
+    list: (kind: string) => (kind === 'Service' ? [service] : []),
+  } as never,
+  true,
+);
 
 const machineWith = (firewall: Partial<MachineSurvey['firewall']>): MachineSurvey => ({
   engines: ['cri'],

@@ -17,6 +17,7 @@ import { listLoadedImages, unloadImage, uploadImage } from '../../../../cli/imag
 import { createSystemClock, failed, ok, SkeinError, unwrap } from '../../../../runtime/index.ts';
 import { createMemoryStore } from '../../objects/memory-store.ts';
 import { createMemoryMeshes } from './memory-meshes.ts';
+import { createObjects } from '../../../../actors/objects/store/object-store.ts';
 
 const BASE = blobOf(Buffer.alloc(1 << 20, 'base'));
 const UNINTERRUPTED = new AbortController().signal;
@@ -69,7 +70,10 @@ async function openZone(directory: string, names: readonly string[], engineWithB
       zoneLog: { leave },
       work: { images, evacuateReplicas: async () => undefined, letGo: () => undefined },
     });
-    const { handler } = loadedImagesResource({ store, mesh, work: { images } }, clock);
+    const { handler } = loadedImagesResource(
+      { store, mesh, work: { images }, objects: createObjects(store) },
+      clock,
+    );
     const json = async ({ method, path, body }: Request): Promise<unknown> => {
       requests.push(JSON.stringify(body));
       const verb = { POST: 'create', DELETE: 'delete' }[method ?? ''] ?? 'list';

@@ -39,6 +39,7 @@ import { ADMIN_TOKEN, deployment } from '../../api/api-fixture.ts';
 import { createMemoryMeshes } from '../../node/images/memory-meshes.ts';
 import { createMemoryStore, type MemoryStore } from '../../objects/memory-store.ts';
 import { writeDefaultRoles } from '../../zone/replication/default-roles-fixture.ts';
+import { storeKey } from '../../../../actors/objects/store/object-keys.ts';
 
 const SHOP = 'skein.invalid/shop/web:1';
 const BLOG = 'skein.invalid/blog/web:1';
@@ -132,6 +133,21 @@ describe('the images of a namespace', () => {
     for (const client of Object.values(clients)) client.close();
     await api.close();
     rmSync(directory, { recursive: true });
+  });
+
+  it('do not pass to a later namespace of the same name, until they are loaded again', async () => {
+    const { view } = api.fixture.options.objects;
+    const isAvailable = async (): Promise<readonly boolean[]> => [
+      isImageUsableIn(view, store.view, 'shop', SHOP),
+      (await listLoadedImages(clients.shop)).length > 0,
+    ];
+    assert.deepEqual(await isAvailable(), [true, true]);
+    const key = storeKey({ kind: 'Namespace', namespace: '', name: 'shop' });
+    store.apply({ compare: [], success: [{ type: 'delete', key }] });
+    await api.skein(['create', 'namespace', 'shop']);
+    assert.deepEqual(await isAvailable(), [false, false]);
+    await upload(clients.shop, shopImage, SHOP);
+    assert.deepEqual(await isAvailable(), [true, true]);
   });
 
   it('are loaded, listed and unloaded by its editors, who send each layer once', async () => {

@@ -55,8 +55,10 @@ describe('a credential for CI', () => {
 
   it('gets no namespace with a pod that violates baseline', async () => {
     await admin('create namespace agents');
+    await admin(`label namespace agents ${ENFORCE}=privileged`);
     const spec = { hostPID: true, containers: [{ name: 'main', image: 'none' }] };
     await api.fixture.json('POST', '/api/v1/namespaces/agents/pods', pod('agent', { spec }));
+    await admin(`label namespace agents ${ENFORCE}-`);
     await assert.rejects(confineNamespace(client, 'agents'), /agent: host namespaces/);
     assert.equal(levelOf('agents'), undefined);
   });

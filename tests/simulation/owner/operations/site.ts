@@ -58,6 +58,8 @@ export interface Site {
   readonly database: Database & { readonly expectWriting: () => Promise<void> };
   /** The receiver of each alert notification so far, as JSON. */
   readonly notifications: readonly string[];
+  /** Their contents, as JSON. */
+  readonly notices: readonly string[];
   /** Resolves with the output. Fails the test unless the command succeeds. */
   readonly skein: (line: string, options?: CommandOptions) => Promise<string>;
   /** Resolves with the output. Fails the test if the command succeeds. */
@@ -72,7 +74,7 @@ function createSite(
   world: OwnerWorld,
   machines: InstalledMachines,
   home: string,
-): Omit<Site, 'notifications' | 'registry'> {
+): Omit<Site, 'notifications' | 'notices' | 'registry'> {
   const [firstZone = ''] = world.zones.zones.keys();
   let next: CommandOptions = {};
   const root = openLaptop(world, home);
@@ -144,8 +146,12 @@ export async function runOnSite(
   const machines = createInstalledMachines(seed, registry, (member) => zones.of(zoneOf(member)));
   const { extendPorts } = machines;
   const notifications: string[] = [];
-  const notifyReceiver: NotifyReceiver = async (receiver) =>
-    ok(void notifications.push(JSON.stringify(receiver)));
+  const notices: string[] = [];
+  const notifyReceiver: NotifyReceiver = async (receiver, notice) => {
+    notifications.push(JSON.stringify(receiver));
+    notices.push(JSON.stringify(notice ?? {}));
+    return ok(undefined);
+  };
   const zones: TiedZones = await raiseZones(seed, sizes, {
     geoVolumes: true,
     extendPorts,
@@ -155,7 +161,7 @@ export async function runOnSite(
   const world = createWorld(zones, { print: (line) => transcript.push(line), usesFiles: true });
   const home = mkdtempSync(join(tmpdir(), 'skein-site-'));
   try {
-    const site = { ...createSite(world, machines, home), notifications, registry };
+    const site = { ...createSite(world, machines, home), notifications, notices, registry };
     site.write('compose.yaml', COMPOSE_FILE);
     site.write('Dockerfile', 'CMD simulate polite\n');
     const violation = await world.run(async () => {

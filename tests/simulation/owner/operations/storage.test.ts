@@ -97,11 +97,9 @@ describe("a database's volume on simulated machines", () => {
           zone,
         });
       assert.doesNotMatch(await schedule('first'), /Zone/);
-      assert.match(
-        await skein('spread shop --over aws,office'),
-        /Zone office .* gets the schedule/,
-      );
-      await skein('spread shop --over aws,office,paris');
+      assert.match(await skein('spread shop'), /zone office .* no backup schedule[^]*--share-keys/);
+      assert.doesNotMatch(await skein('get secrets -n kube-system', { zone: 'office' }), /bucket/);
+      assert.match(await skein('backup schedule --share-keys'), /Zone office .* gets the schedule/);
       assert.match(await skein('backup schedule', { zone: 'office' }), /zones aws, office, paris/);
       const protection = await skein('protect shop --survive zone');
       assert.match(protection, /copied to a geo-replicated volume/);

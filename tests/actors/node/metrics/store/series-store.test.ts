@@ -40,7 +40,10 @@ describe('the store of series', () => {
     const store = await open();
     await run(store.close());
     await run(add(store, START_MS, { text: 'sent 1' }));
-    assert.deepEqual(disk.paths().filter((path) => path.includes('journal')), []);
+    assert.deepEqual(
+      disk.paths().filter((path) => path.includes('journal')),
+      [],
+    );
   });
 
   it('has capacity for what this peer measures, whatever pods export', async () => {

@@ -110,3 +110,39 @@ describe("Skein's annotations of a Service", () => {
     assert.equal(count('None', aliases('a,'.repeat(65))), 1);
   });
 });
+
+describe('the names of a shared network', () => {
+  const member = (
+    namespace: string,
+    name: string,
+    clusterIP: string,
+    networks: string,
+  ): Service => {
+    const { metadata, spec } = service(name, clusterIP, {
+      ...aliases(`${name}_1,${name}.example.org`),
+      'skein.dev/shared-networks': networks,
+    });
+    return { metadata: { ...metadata, namespace, uid: `${namespace} ${name}` }, spec: spec! };
+  };
+  const shared = viewOf([
+    ...['shop', 'blog', 'wiki'].map((name) => ({
+      kind: 'Namespace' as const,
+      object: { metadata: { name } },
+    })),
+    ...[
+      member('shop', 'db', '10.96.0.1', 'data'),
+      member('shop', 'web', '10.96.0.2', 'data'),
+      member('blog', 'web', '10.96.0.3', 'data'),
+      member('wiki', 'web', '10.96.0.4', 'other'),
+    ].map((object) => ({ kind: 'Service' as const, object })),
+  ]);
+  const addressOf = (name: string): unknown =>
+    recordsAt(`${name}.svc`.split('.'), shared)?.[0]?.data;
+
+  it("resolve in its other namespaces, after the namespace's own, unless they have a dot", () => {
+    assert.deepEqual(
+      ['db.blog', 'db_1.blog', 'web.blog', 'db.example.org.blog', 'db.wiki'].map(addressOf),
+      ['10.96.0.1', '10.96.0.1', '10.96.0.3', undefined, undefined],
+    );
+  });
+});

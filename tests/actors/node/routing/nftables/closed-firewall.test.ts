@@ -4,7 +4,10 @@ import assert from 'node:assert/strict';
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { promisify } from 'node:util';
-import { REMOVE_FIREWALL_RULES } from '../../../../../actors/node/routing/nftables/firewall-openings.ts';
+import {
+  REMOVE_FIREWALL_RULES,
+  type FirewallSettings,
+} from '../../../../../actors/node/routing/nftables/firewall-openings.ts';
 import { startFirewallSync } from '../../../../../actors/node/routing/nftables/firewall-sync.ts';
 import { createNftProcess } from '../../../../../actors/node/routing/nftables/nft-process.ts';
 import { ruleSections } from '../../../../../actors/node/routing/nftables/rule-sections.ts';
@@ -13,6 +16,8 @@ import type { RulesetWriter } from '../../../../../actors/node/routing/nftables/
 import { createSystemClock } from '../../../../../runtime/index.ts';
 import { ownNetworkOrSkip } from '../../../../own-network.ts';
 import { createRingLogger } from '../../../../runtime/simulator/ring-logger.ts';
+import { METADATA_CLIENTS } from '../../../../../actors/node/routing/nftables/metadata-rules.ts';
+import { SEALED_REPLICAS } from '../../../../../actors/node/routing/pod-network/replica-tunnel.ts';
 
 const run = promisify(execFile);
 
@@ -53,6 +58,7 @@ for (const { family, iptables, pods, services, lan, podLink, clusterIP, bits } o
       (await on(host, `timeout 5 bash -c ': </dev/tcp/${address}/${port}'; echo $?`)) === '0\n';
     const reject = '-j REJECT --reject-with tcp-reset';
     let writer: RulesetWriter;
+    let exceptions: NonNullable<FirewallSettings['exceptions']> = [];
     let change: (script: string) => Promise<void>;
 
     before(async function () {
@@ -89,8 +95,13 @@ for (const { family, iptables, pods, services, lan, podLink, clusterIP, bits } o
       const clock = createSystemClock();
       const log = createRingLogger(clock);
       const ask = (script: string): Promise<string> => on('machine', `${script}; true`);
-      const settings = { pods: [pods], podPort: 7480, trustsLan: false };
-      const { initial, check } = await startFirewallSync(ask, [family], () => settings, log);
+      const settings = (): FirewallSettings => ({
+        pods: [pods],
+        podPort: 7480,
+        trustsLan: false,
+        exceptions,
+      });
+      const { initial, check } = await startFirewallSync(ask, [family], settings, log);
       const program = createNftProcess(['nsenter', netOf('machine'), 'nft', '-i']);
       const families = [family];
       writer = createRulesetWriter({
@@ -125,6 +136,28 @@ for (const { family, iptables, pods, services, lan, podLink, clusterIP, bits } o
       for (const host of hosts.values()) host.kill();
     });
 
+    it('closes a published port until a rule or an exception opens it', async () => {
+      const isOpen = (): Promise<boolean> => reaches('client', machine, 5432);
+      assert.equal(await isOpen(), false);
+      for (const [rule, opens] of [
+        ['INPUT -p tcp --dport 5432', true],
+        [`INPUT -s ${client}`, true],
+        [`INPUT -s ${lan}9 -p tcp --dport 5432`, false],
+        ['INPUT -p udp --dport 5432', false],
+        ['INPUT -p tcp --dport 5433', false],
+      ] as const) {
+        await change(`${iptables} -I ${rule} -j ACCEPT`);
+        assert.equal(await isOpen(), opens, rule);
+        await change(`${iptables} -D ${rule} -j ACCEPT`);
+      }
+      // The following tests keep the last one.
+      for (const given of ['all', [{ protocol: 'TCP', port: 5432 }]] as const) {
+        exceptions = given;
+        await change('true');
+        assert.equal(await isOpen(), true);
+      }
+    });
+
     it('passes Services and the connections of pods, but no neighbour to a pod or a cluster IP', async () => {
       assert.deepEqual(
         {
@@ -157,6 +190,30 @@ for (const { family, iptables, pods, services, lan, podLink, clusterIP, bits } o
       assert.equal(await reaches('client', machine, 5432), false);
       await change(`nft insert rule inet own in ${family} saddr ${client} tcp dport 5432 accept`);
       assert.equal(await reaches('client', machine, 5432), true);
+    });
+
+    it('keeps a pod from a guarded address, unless it is a client', async () => {
+      const element = (set: string, key: string): Promise<unknown> => {
+        writer.change(family, [{ type: 'element', in: set, key }]);
+        return writer.settled();
+      };
+      // The client's address stands in for a metadata address.
+      await element('guarded-metadata', client);
+      assert.equal(await reaches('pod', client, 80), false);
+      await element(METADATA_CLIENTS, pod);
+      assert.equal(await reaches('pod', client, 80), true);
+    });
+
+    it('lets no connection of a volume replica begin outside the tunnel', async () => {
+      const attempts = async (): Promise<string> => {
+        await on('machine', `timeout 0.3 bash -c ': </dev/tcp/${client}/17800'; true`);
+        return on('client', `${iptables} -vnxL INPUT 1 | awk '{ print $1 }'`);
+      };
+      await on('client', `${iptables} -I INPUT -p tcp --syn --dport 17800 -j DROP`);
+      assert.equal(await attempts(), '1\n');
+      writer.change(family, [{ type: 'element', in: SEALED_REPLICAS, key: client }]);
+      await writer.settled();
+      assert.equal(await attempts(), '1\n');
     });
 
     it('has no rule of Skein left after the removal', async () => {

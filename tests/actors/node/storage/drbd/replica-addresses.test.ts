@@ -25,18 +25,19 @@ describe('the connection of a volume replica', () => {
     assert.deepEqual([...connectionsFrom('2001:db8::9', all)], []);
   });
 
-  it('is reported as unencrypted unless both machines send through WireGuard', () => {
+  it('is reported unless both machines send through WireGuard', () => {
     const sentenceFor = (address: string, ...machines: readonly (object | undefined)[]): string =>
       volumeReplicaCheck({
         peers: machines.map((machine, index) => ({ name: `m${index + 1}`, machine })),
+        trustsLan: true,
         replicaPairs: [{ nodes: ['m1', 'm2'], addresses: ['10.0.0.1', address] }],
       } as unknown as Examination)
-        .map(({ sentence }) => sentence)
+        .map(({ severity, sentence }) => `${severity} ${sentence}`)
         .join();
     const [toM1, toM2] = [{ wiredReplicas: ['m1'] }, { wiredReplicas: ['m2'] }];
     assert.equal(sentenceFor('10.0.0.2', toM2, toM1), '');
     assert.equal(sentenceFor('10.0.0.2', {}, undefined), '');
-    assert.match(sentenceFor('10.0.0.2', toM2, {}), /m1 and m2 .* unencrypted, over the private/);
-    assert.match(sentenceFor('203.0.113.2', {}, {}), /unencrypted, .* public .*203\.0\.113\.2/);
+    assert.match(sentenceFor('10.0.0.2', toM2, {}), /^note .* unencrypted, over the trusted LAN/);
+    assert.match(sentenceFor('203.0.113.2', {}, {}), /^fault .* no WireGuard path/);
   });
 });

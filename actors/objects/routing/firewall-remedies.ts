@@ -3,7 +3,8 @@
 /** A port, or a range such as `7480-7482`. */
 export interface PortOpening {
   readonly ports: string;
-  readonly protocol: 'tcp' | 'udp';
+  /** In lower case. */
+  readonly protocol: string;
 }
 
 /** `7460, 6443 and 80`. */
