@@ -39,7 +39,8 @@ const reportRecords = defineRecords<VolumeReport>(ALL_COUNTS_PREFIX, volumeRepor
   ifInvalid: 'absent',
 });
 
-const CLAIM_RECORD = /^(?:counts\/[^/]+\/([^/]+)\/claims|shares\/([^/]+))\//;
+const CLAIM_RECORD =
+  /^(?:counts\/[^/]+\/([^/]+)\/claims|(?:shares|late\/registry\/persistentvolumeclaims)\/([^/]+))\//;
 
 export const reportsPrefix = (zone: string, namespace: string): string =>
   `${countsPrefix(zone)}${namespace}/claims/`;
@@ -98,8 +99,8 @@ export const volumeReports = (
   );
 
 /**
- * Reports the namespace of each changed volume report or replica distribution; reports undefined if any namespace may
- * be affected.
+ * Reports the namespace of each changed volume report, replica distribution or unreplicated write of a claim; reports
+ * undefined if any namespace may be affected.
  */
 export function watchClaimRecords(
   store: Pick<Store, 'view' | 'watch'>,
@@ -108,9 +109,8 @@ export function watchClaimRecords(
   return watchAlways(store, zonesPrefix, prefixEnd(zonesPrefix), {
     events: (events) => {
       for (const { kv } of events) {
-        const [, ofReport, ofDistribution] =
-          CLAIM_RECORD.exec(kv.key.slice(zonesPrefix.length)) ?? [];
-        const namespace = ofReport ?? ofDistribution;
+        const [, ofReport, ofOther] = CLAIM_RECORD.exec(kv.key.slice(zonesPrefix.length)) ?? [];
+        const namespace = ofReport ?? ofOther;
         if (namespace !== undefined || kv.key === charterKey) changed(namespace);
       }
     },
