@@ -6,6 +6,7 @@ import { refused } from '../shell/failure.ts';
 
 /** Peers read the published name from the Ingress of this name: `actors/objects/users/published-host.ts`. */
 export const DASHBOARD_INGRESS = { name: 'skein-dashboard', namespace: 'kube-system' };
+const ACME_SECRET = 'skein-dashboard-tls';
 const INGRESS_CLASS = 'skein';
 const RESERVED = 'ingress.skein.dev/reserved-hosts';
 const ACME_SERVER = 'acme.skein.dev/server';
@@ -60,10 +61,16 @@ async function checkUnused(client: Client, host: string): Promise<void> {
 
 export async function publishDashboard(
   client: Client,
-  { host, secret, usesLetsEncrypt }: PublishOptions,
+  { host, secret: given, usesLetsEncrypt }: PublishOptions,
 ): Promise<void> {
   const { api } = client;
   const { name, namespace } = DASHBOARD_INGRESS;
+  const present = (await api.ingresses(namespace).find(name))?.spec?.tls?.[0];
+  const keepsSecret =
+    !usesLetsEncrypt &&
+    present?.hosts?.includes(host) === true &&
+    present.secretName !== ACME_SECRET;
+  const secret = given ?? (keepsSecret ? present.secretName : undefined);
   const ingressClass = await api.ingressClasses.find(INGRESS_CLASS);
   if (ingressClass === undefined) throw refused('The IngressClass skein is missing: create it.');
   const { annotations: before = {}, resourceVersion } = ingressClass.metadata;
@@ -84,5 +91,5 @@ export async function publishDashboard(
   await api
     .services(namespace)
     .apply(name, { metadata: DASHBOARD_INGRESS, spec: { ports: [{ name: 'https', port: 443 }] } });
-  await api.ingresses(namespace).apply(name, ingressFor(host, secret ?? 'skein-dashboard-tls'));
+  await api.ingresses(namespace).apply(name, ingressFor(host, secret ?? ACME_SECRET));
 }

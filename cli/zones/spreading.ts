@@ -22,6 +22,8 @@ const AGREEMENT_TIMEOUT_MS = 10_000;
 /** A zone that has just got the namespace has not reported its features yet, or withdrawn its refusal. */
 const TRANSIENT_REASONS = ['Pending', 'UpgradeNeeded', 'Private'];
 const PLACEMENT = 'placement';
+/** On a Placement whose user has declined to bind the zones' administrators. */
+const NO_ADMINS = 'skein.dev/no-admins';
 
 const PREFERENCE_TEXTS: Readonly<Record<string, string>> = {
   cheapest: 'cheapest first',
@@ -44,8 +46,8 @@ export interface SpreadOptions {
   readonly adopts?: boolean;
   /** Goes on although a zone that leaves has the only copy of an image. */
   readonly leavesData?: boolean;
-  /** Default true. */
-  readonly bindsAdministrators?: boolean;
+  /** Default: true, unless an earlier command has declined. */
+  readonly bindsAdministrators?: boolean | undefined;
 }
 
 export interface SpreadOutcome {
@@ -153,11 +155,12 @@ const warningsAbout = ({ status }: Placement): readonly string[] =>
     .map(({ message }) => message);
 
 function placementFields(
-  { adopts = false, prefer, settings = {} }: SpreadOptions,
+  { adopts = false, prefer, settings = {}, bindsAdministrators }: SpreadOptions,
   zones: readonly string[] | undefined,
   others: readonly string[],
 ): Fields<Placement> {
   const annotations = {
+    ...(bindsAdministrators !== undefined && { [NO_ADMINS]: String(!bindsAdministrators) }),
     ...(adopts && { 'skein.dev/adopt': others.join(',') }),
     // The flag also confirms a value that release 0.2.0 has stored.
     ...(settings.singleWriters === 'move' && { 'skein.dev/confirm-singleWriters': 'move' }),
@@ -170,12 +173,12 @@ function placementFields(
   return { ...(Object.keys(annotations).length > 0 && { metadata: { annotations } }), spec };
 }
 
-async function chooseZones(
-  api: Api,
+function chooseZones(
   options: SpreadOptions,
   known: readonly string[],
-): Promise<readonly string[] | undefined> {
-  const { namespace, zones, prefer, adopts = false, settings = {} } = options;
+  present: Placement | undefined,
+): readonly string[] | undefined {
+  const { zones, prefer, adopts = false, settings = {} } = options;
   const stranger = zones?.find((zone) => !known.includes(zone));
   if (stranger !== undefined)
     throw refused(
@@ -184,9 +187,7 @@ async function chooseZones(
   // Changing a setting must not spread the namespace to further zones.
   const keepsZones =
     adopts || [prefer, ...Object.values(settings)].some((value) => value !== undefined);
-  if (zones !== undefined || !keepsZones) return zones;
-  const [placement] = await api.placements(namespace).list();
-  return placement?.spec?.zones;
+  return zones ?? (keepsZones ? present?.spec?.zones : undefined);
 }
 
 /** The zones' refusals with their remedies; empty if there is none, or if the peer cannot ask the zones. */
@@ -202,10 +203,12 @@ export async function spreadNamespace(
 ): Promise<SpreadOutcome> {
   const { client, terminal } = context;
   const { api } = client;
-  const { namespace, leavesData = false, bindsAdministrators = true } = options;
-  const all = await api.zones.list();
+  const { namespace, leavesData = false } = options;
+  const [all, [present]] = await Promise.all([api.zones.list(), api.placements(namespace).list()]);
+  const bindsAdministrators =
+    options.bindsAdministrators ?? present?.metadata.annotations?.[NO_ADMINS] !== 'true';
   const known = all.map(({ metadata }) => metadata.name);
-  const zones = await chooseZones(api, options, known);
+  const zones = chooseZones(options, known, present);
   const here = ownZoneOf(all)?.metadata.name;
   const presentHome = all.find(({ status }) => status.homeOf.includes(namespace))?.metadata.name;
   const home = presentHome ?? here;

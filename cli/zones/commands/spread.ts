@@ -38,6 +38,7 @@ export const spreadCommand: Command = {
   examples: ['skein spread shop', 'skein spread shop --over office,paris --prefer even'],
   run: async ({ args, terminal, session }) => {
     const namespace = onlyArgument(args, 'Specify one namespace.');
+    const declinesAdmins = args.isSet('no-admins');
     const context = { ...(await session()), terminal };
     const outcome = await spreadNamespace(context, {
       namespace,
@@ -49,7 +50,7 @@ export const spreadCommand: Command = {
       settings: Object.fromEntries(SETTINGS.map(({ field, name }) => [field, args.text(name)])),
       adopts: args.isSet('adopt') === true,
       leavesData: args.isSet('leave-data') === true,
-      bindsAdministrators: args.isSet('no-admins') !== true,
+      bindsAdministrators: declinesAdmins === undefined ? undefined : !declinesAdmins,
     });
     printSpread(terminal, outcome);
     await extendSchedule(context);

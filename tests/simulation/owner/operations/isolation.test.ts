@@ -77,6 +77,15 @@ describe('two projects', () => {
 });
 
 describe('a spread without --over', () => {
+  it('keeps an earlier --no-admins', () =>
+    runOnSite({ aws: 1, paris: 1 }, async ({ skein }) => {
+      await skein('spread shop --no-admins');
+      await skein('spread shop --prefer even');
+      assert.doesNotMatch(await skein('get rolebindings'), /zone-administrators/);
+      await skein('spread shop --no-admins=false');
+      assert.match(await skein('get rolebindings'), /zone-administrators/);
+    }));
+
   it('names the zones that there are, and is refused while there is one', async () => {
     await runOnSite({ aws: 1 }, async ({ skeinFails }) => {
       assert.match(await skeinFails('spread shop'), /only one zone/);
