@@ -101,7 +101,14 @@ export async function restoreObjects(
     ),
   );
   if (!isDryRun) for (const replacement of replacements) await refuseFailingPods(replacement);
-  return [...failures, ...first.failures, ...second.failures];
+  const torn = (isDryRun ? [] : changed)
+    .filter((claim) => copyOf(backup, claim)?.isTorn === true)
+    .filter(({ name }) => replaces || !hasPresentData(survey, name))
+    .map(({ name }) =>
+      refused(`${shownClaim(name)} has got a torn copy, whose data may be damaged.`),
+    );
+  for (const { message } of torn) terminal.err(`${message}\n`);
+  return [...failures, ...first.failures, ...second.failures, ...torn];
 }
 
 async function refuseFailingPods({ context, namespace, claims }: Replacement): Promise<void> {

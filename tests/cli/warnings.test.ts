@@ -4,9 +4,8 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import type { WarningCode } from '../../cli/shell/warnings.ts';
 
-/** These can still mean loss. Each is to become an error. */
+/** This can still mean loss, and is to become an error. */
 const KNOWN_GAPS = {
-  'doubtful-copy': 'a restore goes on with a torn or an older copy of a claim',
   'no-trash':
     'without a terminal, a deletion goes on although a full disk keeps its data out of the trash',
 } as const;
@@ -18,6 +17,7 @@ const REASONS: Readonly<Record<Exclude<WarningCode, keyof typeof KNOWN_GAPS>, st
   'data-stays': 'no volume is changed or deleted',
   'docker-socket':
     "the file asks for that path of the machine, which only an administrator's namespace may mount",
+  'doubtful-copy': 'a restore of a torn copy exits with 1, and an older copy is a good one',
   'dry-run': 'nothing is changed',
   'empty-mount':
     'Docker mounts an empty folder too, and a folder that an earlier deployment uploaded is an error',

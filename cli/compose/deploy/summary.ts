@@ -219,6 +219,9 @@ export async function printSummary(rollout: Rollout): Promise<readonly ServiceRe
         })) ?? route,
     ),
   );
+  // The API says whether a firewall closes a port, and a new Service had no node port when it was checked.
+  for (const route of wanted.filter(({ spec }) => spec?.type === 'NodePort'))
+    if (isChanged(rollout.plan, route)) await objects.patch(route, {});
   const answers = routes.map((route) => isAnswered(rollout, route));
   const warnings = await Promise.all(
     routes.flatMap((route, index) =>
