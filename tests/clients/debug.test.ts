@@ -36,17 +36,20 @@ describe('kubectl debug', function () {
       await says(`create namespace ${namespace}`, /created/);
       await says('create -f -', /created/, POD);
       await says('wait pod/patient --for=condition=Ready --timeout=30s', /met/);
+      const profile = '--profile=baseline';
+      if (release === '1.36')
+        assert.ok((await kubectl('debug patient --image=busybox')).err.includes(profile));
       // The shell is the machine's own: this driver runs no images.
       await says(
-        'debug patient -i --image=busybox -c shell',
+        `debug patient -i --image=busybox -c shell ${profile}`,
         /^seen 42$/m,
         'echo seen $((6 * 7))\nexit\n',
       );
       await says(
-        'debug patient --image=busybox -c look --target=main -- echo looked',
+        `debug patient --image=busybox -c look --target=main ${profile} -- echo looked`,
         /^Targeting container "main"/,
       );
-      const path = '.status.ephemeralContainerStatuses[1].state.terminated.reason';
+      const path = '.status.ephemeralContainerStatuses[?(@.name=="look")].state.terminated.reason';
       await says(`wait pod/patient --for=jsonpath={${path}}=Completed --timeout=30s`, /met/);
       await says('logs patient -c look', /^looked$/m);
       await says('get pod patient', /^patient +1\/1 +Running +0 /m);

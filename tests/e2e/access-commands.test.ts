@@ -51,14 +51,15 @@ describe('the commands for access', () => {
     home?.remove();
   });
 
-  it('warns that an editor controls the machines, until Pod Security forbids that', async () => {
+  it('makes an editor of a namespace whose pods control the machines only with consent', async () => {
     const kubeconfig = join(peers.directoryOf('ada'), 'kubeconfig');
     const invite = (): Promise<Ran> =>
       withFile(kubeconfig, 'user invite eve --role edit -n team', '');
     await admin('create namespace team');
-    const [, remedy] = /privileged pod.*: skein (.*)/.exec((await invite()).err)!;
-    await admin(remedy!);
-    assert.doesNotMatch((await invite()).err, /privileged/);
+    await admin('label namespace team pod-security.kubernetes.io/enforce=privileged');
+    const [, consent] = /skein (annotate namespace .*=user:eve)/.exec((await invite()).err)!;
+    await admin(consent!);
+    outOf(await invite());
     await admin('user remove eve');
   });
 

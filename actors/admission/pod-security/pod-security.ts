@@ -64,9 +64,14 @@ export function refuseByDefault(
   if (old !== undefined && isSamePod(served.id, object!, old)) return undefined;
   const violations = baselineViolations(object!);
   if (violations.length === 0) return undefined;
+  // By default, `kubectl debug` asks for the capability SYS_PTRACE.
+  const remedy =
+    subresource === 'ephemeralcontainers'
+      ? 'Give kubectl debug the flag --profile=baseline. Or a cluster administrator'
+      : 'A cluster administrator';
   return forbidden(
     request,
-    `violates PodSecurity "${standardText(BASELINE)}": ${formatViolations(violations)}. A cluster administrator can let the pods of this namespace control their machines: ${privilegedCommand(namespace)}`,
+    `violates PodSecurity "${standardText(BASELINE)}": ${formatViolations(violations)}. ${remedy} can let the pods of this namespace control their machines: ${privilegedCommand(namespace)}`,
   );
 }
 

@@ -23,6 +23,13 @@ const REFUSED: Readonly<Record<string, RegExp>> = {
   'wasmedge-mysql-nginx': /compose.yml:20: services.backend.runtime is not supported/,
 };
 
+/** The service whose database port is refused until the file says that it is public. */
+const DATABASES: Readonly<Record<string, string>> = {
+  'elasticsearch-logstash-kibana': 'elasticsearch',
+  'flask-redis': 'redis',
+  'nginx-nodejs-redis': 'redis',
+};
+
 const ENCODINGS: readonly ((text: string) => Buffer)[] = [
   (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`),
   (text) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`, 'utf16le'),
@@ -53,6 +60,13 @@ describe('public Compose projects', () => {
 
   async function check(name: string): Promise<void> {
     const directory = await completeCopy(name);
+    if (name in DATABASES) {
+      assert.match((await manifestsIn(directory)).err, /a database.*x-skein: \{ public: true \}/);
+      writeFileSync(
+        join(directory, 'compose.override.yaml'),
+        `services: { ${DATABASES[name]}: { x-skein: { public: true } } }`,
+      );
+    }
     const result = await manifestsIn(directory);
     for (const file of readdirSync(join(FOLDER, name))) {
       for (const encode of ENCODINGS) {

@@ -157,6 +157,8 @@ describe('decay', () => {
       for (const { member } of world.machines) machines.of(member).lostModules = lost;
       await skein('deploy');
       assert.doesNotMatch(await skein('doctor'), /kernel|image/);
+      // Simulated machines have no WireGuard.
+      await skein('network set --trusted-lan yes');
       await skein('protect shop --survive machine');
       await site.database.expectWriting();
       await world.sleep(15);

@@ -147,16 +147,16 @@ describe('the secrets of a project', () => {
         ...resources.flatMap((one) =>
           ['-A', '-n shop'].map((scope) => `get ${one} ${scope} -o json`),
         ),
-        ...[
-          'why',
-          'why -o json',
-          'why pod/crashing',
-          'events',
-          'describe pods',
-          'doctor',
-          'alerts',
-        ],
-        ...['compose history -p shop', 'compose ps -p shop', 'rollout history deployment/form0'],
+        'why',
+        'why -o json',
+        'why pod/crashing',
+        'events',
+        'describe pods',
+        'doctor',
+        'alerts',
+        'compose history -p shop',
+        'compose ps -p shop',
+        'rollout history deployment/form0',
       ];
       const readAs = async (...roles: readonly string[]): Promise<string> => {
         const laptop = laptopOf(site, 'user:other', ...roles);
