@@ -64,6 +64,7 @@ import { createWatchCount } from './watch/watch-count.ts';
 import { ATTEMPTS_LIMIT, USER_WRITES } from './writes/commit.ts';
 import { DefinitionChanged } from './writes/definition-writes.ts';
 import { heapOfWrite } from './writes/write-limits.ts';
+import { apiWarning } from './warning-codes.ts';
 
 export type UpgradeOutcome = (
   | PodConnection
@@ -199,7 +200,9 @@ export function createApiHandler(options: ApiOptions): ApiHandler {
     const context = { gateway: options, request, route, definition, user, authorization };
     const { id, deprecation } = definition;
     const extra = deprecation === undefined ? [] : [deprecation];
-    const warnings = isCustom(id) ? extra : [...deprecationOf(id)];
+    const warnings = (isCustom(id) ? extra : deprecationOf(id)).map((text) =>
+      apiWarning('as-in-kubernetes', text),
+    );
     const annotations = new Map<string, string>();
     entry.annotations = annotations;
     const admittedAt = admissionRevision(options.store.view);

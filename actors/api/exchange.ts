@@ -14,6 +14,7 @@ import type { ResourceRoute } from './request/route.ts';
 import { includeObject, presentObject, type Presentation } from './reads/shapes.ts';
 import { warningHeader } from './reads/revisions.ts';
 import type { Named } from './status.ts';
+import { apiWarning, type ApiWarning, type ApiWarningCode } from './warning-codes.ts';
 
 /** A kind in the version that was requested. */
 export type AnyDefinition = ServedKind;
@@ -29,7 +30,7 @@ export interface Exchange {
   readonly writeGate: WriteGate;
   readonly encodedItems: EncodedCache;
   /** The texts for Warning headers, collected while the request is handled. */
-  readonly warnings: string[];
+  readonly warnings: ApiWarning[];
   /** The store revision of the admission webhooks and policies that apply to this request. */
   readonly admittedAt: number;
   /** The audit annotations that admission webhooks and policies add. */
@@ -51,13 +52,12 @@ const SHORT_WARNING_LENGTH = 256;
 /** Adds any number of warnings to the response. */
 export function addWarnings(
   { warnings }: Pick<Exchange, 'warnings'>,
-  more: readonly string[],
+  code: ApiWarningCode,
+  texts: readonly string[],
 ): void {
-  const added = new Set<string>();
-  for (const warning of more) {
-    if (added.add(warning).size >= WARNINGS_LIMIT) break;
-  }
-  warnings.push(...added);
+  warnings.push(
+    ...[...new Set(texts)].slice(0, WARNINGS_LIMIT).map((text) => apiWarning(code, text)),
+  );
 }
 
 export const namesOf = ({ definition }: Exchange): Named => definition.names;

@@ -65,7 +65,7 @@ export type WarningCode =
 export const withCode = (code: WarningCode, text: string): string =>
   text.replace(/$/m, ` [${code}]`);
 
-/** For a text that has its code already, and for the API server's, which is printed as kubectl prints it. */
+/** For a text that has its code already, such as the API server's. */
 export const codedWarningLine = (text: string): string => `Warning: ${text}\n`;
 
 export const warningLine = (code: WarningCode, text: string): string =>

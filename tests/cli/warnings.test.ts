@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import type { WarningCode } from '../../cli/shell/warnings.ts';
+import type { ApiWarningCode } from '../../actors/api/warning-codes.ts';
 
 /** This can still mean loss, and is to become an error. */
 const KNOWN_GAPS = {
@@ -76,6 +77,34 @@ const REASONS: Readonly<Record<Exclude<WarningCode, keyof typeof KNOWN_GAPS>, st
   'zone-without-schedule': 'a backup that lacks a claim of that zone fails, with an alert',
 };
 
+const API_REASONS: Readonly<Record<ApiWarningCode, string>> = {
+  'as-in-kubernetes':
+    "Kubernetes treats the object in the same way, or the cluster's own webhook or policy sends the text",
+  'claim-growth': 'the claim keeps its size and its data',
+  'class-kept': 'the claim keeps its volume',
+  'forced-deletion': 'the user has given --force and a grace period of 0',
+  'home-decides': 'it accompanies a refusal',
+  'idle-field':
+    'the pod does not start, the field is a hint, or Kubernetes ignores it too without a feature gate',
+  'image-in-one-zone':
+    '`skein spread` refuses this without --leave-data, and the zone that has the image keeps it',
+  incomplete: 'the request only reads, and the response names what it lacks',
+  'invalid-restored': 'the object is restored as it was saved',
+  'key-kept': 'the Secret has the same readers as before, as in Kubernetes',
+  'large-manifest': 'the manifest is stored whole',
+  'locked-out': 'access ends, and none is given',
+  'not-mirrored': "a quorum of the home zone has the write, and the other zones' mirrors follow",
+  'number-rounded':
+    'in a built-in kind it is a bound or a duration, and `apply` refuses it in a custom resource',
+  'old-certificate': 'the certificate is valid until an administrator finishes the rotation',
+  'other-objects': 'the write is stored as given, and does what it would do in Kubernetes',
+  'port-closed': 'a port stays closed',
+  'protection-gap': REASONS['protection-gap'],
+  'rule-ignored': "Skein's own alerts are unaffected, and the rule's status shows the problem",
+  'stale-read': 'the request only reads, and the response states its age',
+  'stays-in-zone': 'the object and its data stay whole in one zone',
+};
+
 const DEFINITION = 'cli/shell/warnings.ts';
 const sources = new Map(
   globSync('cli/**/*.ts')
@@ -103,5 +132,17 @@ describe('the warnings of commands', () => {
       declared.filter((code) => !isUsed(code)),
       [],
     );
+  });
+});
+
+describe('the warnings of the API', () => {
+  it('have a reason for each code in use, and for no other', () => {
+    const used = globSync('actors/api/**/*.ts').flatMap((file) =>
+      readFileSync(file, 'utf8')
+        .matchAll(/(?:apiWarning\(|addWarnings\(\s*exchange,)\s*'([a-z-]+)'/g)
+        .map(([, code]) => code!)
+        .toArray(),
+    );
+    assert.deepEqual([...new Set(used)].toSorted(), Object.keys(API_REASONS).toSorted());
   });
 });

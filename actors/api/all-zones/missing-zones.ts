@@ -5,6 +5,7 @@ import { warningHeader } from '../reads/revisions.ts';
 import type { Headers } from '../request/api-request.ts';
 import { textIn, type ZoneAnswer, type ZoneClient } from './zone-client.ts';
 import { ZONES_HEADER } from './zone-scope.ts';
+import { apiWarning } from '../warning-codes.ts';
 
 /** Lists `ZONE=REASON` for programs. People get a Warning header. */
 const MISSING_HEADER = 'skein-missing-zones';
@@ -67,7 +68,9 @@ export function zoneHeaders(
     warnings.map((text) => `zone ${zone}: ${text.slice(0, WARNING_LENGTH_LIMIT)}`),
   );
   const warnings = [
-    ...each.map((one) => `the result is incomplete: ${missingText(one, asker)}`),
+    ...each.map((one) =>
+      apiWarning('incomplete', `the result is incomplete: ${missingText(one, asker)}`),
+    ),
     ...[...new Set(passed)].slice(0, WARNINGS_LIMIT),
   ];
   return {

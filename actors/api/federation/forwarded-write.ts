@@ -26,6 +26,7 @@ import { withOwnFields } from './remote-identifiers.ts';
 import { remoteUser } from './remote-user.ts';
 import { writeResponse } from './write-protocol.ts';
 import type { ForwardedWriteResponse, ForwardedWriteRequest } from './write-protocol.ts';
+import { apiWarning, type ApiWarning } from '../warning-codes.ts';
 
 /** A home zone takes up to 7 s for a write, which is the longest that its own clients wait. */
 const HOME_TIMEOUT_MS = 10_000;
@@ -142,7 +143,7 @@ async function answerWith(
   { status, body, warnings }: ForwardedWriteResponse,
 ): Promise<ApiResponse> {
   const homeResponse = JSON.parse(body) as JsonObject;
-  const withWarnings = (response: ApiResponse, ...more: readonly string[]): ApiResponse => {
+  const withWarnings = (response: ApiResponse, ...more: readonly ApiWarning[]): ApiResponse => {
     const warning = [...warnings, ...more.map(warningHeader)];
     return warning.length === 0
       ? response
@@ -151,7 +152,7 @@ async function answerWith(
   if (status >= 300) {
     const refused = refusal(homeResponse as unknown as Status);
     return status === 403
-      ? withWarnings(refused, whoDecides(exchange, home))
+      ? withWarnings(refused, apiWarning('home-decides', whoDecides(exchange, home)))
       : withWarnings(refused);
   }
   if (isDryRun(exchange))
@@ -164,7 +165,10 @@ async function answerWith(
       return isGone ? origin === undefined : origin !== undefined && origin.revision >= revision;
     });
   if (!(await soon(exchange.gateway, isBack))) {
-    const late = `zone ${home} has applied the write, but this zone has not mirrored it yet`;
+    const late = apiWarning(
+      'not-mirrored',
+      `zone ${home} has applied the write, but this zone has not mirrored it yet`,
+    );
     return withWarnings(json(inTermsOfMirror(exchange, homeResponse), status), late);
   }
   if (isGone) return withWarnings(json(inTermsOfMirror(exchange, homeResponse), status));

@@ -11,6 +11,7 @@ import { askWhetherMirrored } from '../../objects/federation/mirror-progress.ts'
 import { mirrorModeIn } from '../../objects/federation/optional-kinds.ts';
 import type { Exchange } from '../exchange.ts';
 import { isPerson } from './remote-user.ts';
+import { apiWarning } from '../warning-codes.ts';
 
 /** How this zone shares the written object; undefined when no other zone mirrors it. */
 function spreadOfWritten(
@@ -56,6 +57,9 @@ export async function awaitReplication(
   const why =
     reachable.length === 0 ? 'no other zone is reachable' : 'no other zone has mirrored it yet';
   warnings.push(
-    `only zone ${spread.self} has this write, because ${why}: if that zone is lost, so is the write`,
+    apiWarning(
+      'not-mirrored',
+      `only zone ${spread.self} has this write, because ${why}: if that zone is lost, so is the write`,
+    ),
   );
 }

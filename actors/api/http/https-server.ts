@@ -21,6 +21,7 @@ import { createRequestReader, type ReadRequest } from './request-reader.ts';
 import { HTTP2_LIMITS, limitStream, trackSessions } from './http2-sessions.ts';
 import { createRequestServer } from './request-server.ts';
 import { isHttp2, serverMessage } from './server-message.ts';
+import { apiWarning } from '../warning-codes.ts';
 
 const CONNECTIONS_LIMIT = 10_000;
 const HEADER_LIMIT_BYTES = 32 * 1024;
@@ -227,7 +228,8 @@ export async function startHttpsServer(options: ApiServerOptions): Promise<ApiSe
     const message = serverMessage(request, response);
     if (isHttp2(message)) limitStream(message.response, STALL_TIMEOUT_MS);
     const warning = options.warningFor?.(certificates.issuer(request.socket as TLSSocket) ?? '');
-    if (warning !== undefined) response.setHeader('warning', warningHeader(warning));
+    if (warning !== undefined)
+      response.setHeader('warning', warningHeader(apiWarning('old-certificate', warning)));
     serve(message);
   });
   server.on('upgrade', (message, socket, head) => upgrade.accept(message, socket, head));

@@ -4,6 +4,7 @@ import { prefixEnd, type Store } from '../../../consensus/index.ts';
 import type { Clock } from '../../../runtime/index.ts';
 import type { VersionBound } from '../request/parameters.ts';
 import { revisionTooLarge } from '../status.ts';
+import { apiWarning, type ApiWarning } from '../warning-codes.ts';
 
 /** How long a read waits until the leader confirms that the data is the newest. */
 const BARRIER_TIMEOUT_MS = 1_000;
@@ -16,7 +17,7 @@ export interface Freshness {
   /** The answer must not be older than this revision. */
   readonly atLeast: number;
   /** The text of a Warning header, when the answer may be outdated. */
-  readonly warning?: string;
+  readonly warning?: ApiWarning;
 }
 
 /** Resolves with true once the replica has applied `revision`, or with false after `deadlineMs`. */
@@ -66,7 +67,10 @@ export async function awaitFreshness(
   }
   const barrier = await store.barrier(BARRIER_TIMEOUT_MS);
   if (barrier.ok) return { atLeast: barrier.value };
-  const warning = `this peer cannot reach a quorum of its zone: the response ${age(store)}`;
+  const warning = apiWarning(
+    'stale-read',
+    `this peer cannot reach a quorum of its zone: the response ${age(store)}`,
+  );
   return { atLeast: 0, warning };
 }
 

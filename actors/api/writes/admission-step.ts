@@ -18,6 +18,7 @@ import type { Exchange } from '../exchange.ts';
 import type { JsonObject } from '../request/json-object.ts';
 import { isDryRun } from '../request/parameters.ts';
 import { StatusError } from '../status.ts';
+import { apiWarning } from '../warning-codes.ts';
 
 const OPTIONS = {
   create: 'CreateOptions',
@@ -81,7 +82,7 @@ function requestOf(exchange: Exchange, asked: Asked): AdmissionRequest {
     old,
     untilMs,
     observer: {
-      warn: (text) => void warnings.push(text),
+      warn: (text) => void warnings.push(apiWarning('as-in-kubernetes', text)),
       annotate: (key, value) => void annotations.set(key, value),
       waits: releaseSeat,
     },

@@ -244,7 +244,8 @@ export async function change(
       }
       next =
         asked === undefined ? wanted.object : await admitChange(exchange, asked, wanted, seen!);
-      if (exchange.definition.id === 'Secret') addWarnings(exchange, retiredKeyWarnings(next, old));
+      if (exchange.definition.id === 'Secret')
+        addWarnings(exchange, 'key-kept', retiredKeyWarnings(next, old));
       others = [...(alongside?.(old) ?? []), ...growthCharges(exchange, old, next)];
     } catch (error) {
       if (caughtUp !== undefined) throw error;

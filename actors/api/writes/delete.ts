@@ -14,6 +14,7 @@ import { change, type Changed, type ChangeOptions, type Decide } from './change.
 import { catchUp } from './commit.ts';
 import { markDeleted, warningOfHaste, type DeleteOptions } from './deletion.ts';
 import { parseDeleteOptions } from './delete-options.ts';
+import { apiWarning } from '../warning-codes.ts';
 
 /** How many objects a deletecollection deletes at once. */
 const CONCURRENT_DELETES = 16;
@@ -92,7 +93,7 @@ export async function remove(
   // node.
   const isHasty = kind === 'Pod' && changed.object.metadata?.deletionGracePeriodSeconds === 0;
   const warning = isHasty ? warningOfHaste(changed.object as Pod) : undefined;
-  if (warning !== undefined) exchange.warnings.push(warning);
+  if (warning !== undefined) exchange.warnings.push(apiWarning('forced-deletion', warning));
   return changed;
 }
 

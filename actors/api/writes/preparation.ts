@@ -74,7 +74,7 @@ function unwrapPrepared(
   prepared: Prepared<KindId>,
 ): KubernetesObject {
   if (prepared.ok) {
-    addWarnings(exchange, prepared.warnings);
+    addWarnings(exchange, 'as-in-kubernetes', prepared.warnings);
     return prepared.object;
   }
   if (prepared.reason === 'invalid') {
@@ -82,7 +82,7 @@ function unwrapPrepared(
     if (exchange.isDraft === true && object !== undefined) return object;
     const warnings = object && excuses(exchange, object, errors);
     if (warnings === undefined) throw invalid(namesOf(exchange), name, errors.map(toCause));
-    addWarnings(exchange, warnings);
+    addWarnings(exchange, 'invalid-restored', warnings);
     return object!;
   }
   if (exchange.route.verb === 'patch') throw invalidPatch(exchange, prepared.message);
@@ -122,7 +122,7 @@ export function prepareNew(exchange: Exchange, body: JsonObject): KubernetesObje
   const metadata = body['metadata'];
   const given = isObject(metadata) ? (metadata['name'] ?? metadata['generateName']) : '';
   const name = typeof given === 'string' ? given : '';
-  addWarnings(exchange, copyWarnings(body));
+  addWarnings(exchange, 'large-manifest', copyWarnings(body));
   const creation = {
     nowMs: gateway.clock.wallMs(),
     uid: randomUuid(gateway.random),
@@ -209,39 +209,62 @@ function warn(exchange: Exchange, object: KubernetesObject, old?: KubernetesObje
   const { generation } = object.metadata ?? {};
   const isSame = generation !== undefined && generation === old?.metadata?.generation;
   if (old === undefined || (!isSame && isPerson(exchange.user)))
-    addWarnings(exchange, stayingWarnings(gateway.objects.view, gateway.store.view, kind, object));
-  if (!isSame) addWarnings(exchange, ruleWarnings(kind, object));
+    addWarnings(
+      exchange,
+      'stays-in-zone',
+      stayingWarnings(gateway.objects.view, gateway.store.view, kind, object),
+    );
+  if (!isSame) addWarnings(exchange, 'rule-ignored', ruleWarnings(kind, object));
   if (isCustom(kind)) {
-    addWarnings(exchange, finalizerWarnings(object.metadata ?? {}, old?.metadata));
+    addWarnings(
+      exchange,
+      'as-in-kubernetes',
+      finalizerWarnings(object.metadata ?? {}, old?.metadata),
+    );
     return;
   }
   const [written, before] = [object, old] as readonly ObjectTypes[KindName][];
-  addWarnings(exchange, warningsOf(kind, written!, before));
+  addWarnings(exchange, 'as-in-kubernetes', warningsOf(kind, written!, before));
   if (!isSame && isPerson(exchange.user) && exchange.route.subresource === '')
-    addWarnings(exchange, relatedWarnings(gateway.objects.view, kind, object, old));
+    addWarnings(
+      exchange,
+      'other-objects',
+      relatedWarnings(gateway.objects.view, kind, object, old),
+    );
   if (!isSame && isPerson(exchange.user))
     addWarnings(
       exchange,
+      'protection-gap',
       protectionWarnings(gateway.objects.view, gateway.store.view, kind, object, old),
     );
-  addWarnings(exchange, lockedOutWarnings(exchange, object, old));
+  addWarnings(exchange, 'locked-out', lockedOutWarnings(exchange, object, old));
   if (kind === 'Service')
-    addWarnings(exchange, closedPortWarnings(gateway.objects.view, object as Stored<'Service'>));
+    addWarnings(
+      exchange,
+      'port-closed',
+      closedPortWarnings(gateway.objects.view, object as Stored<'Service'>),
+    );
   if (kind === 'Placement' && !isSame)
     addWarnings(
       exchange,
+      'image-in-one-zone',
       droppedImageWarnings(gateway.objects.view, gateway.store.view, object as Stored<'Placement'>),
     );
   if (kind === 'StatefulSet' && old !== undefined)
     addWarnings(
       exchange,
+      'claim-growth',
       claimGrowthWarnings(gateway.objects.view, object as StatefulSet, old as StatefulSet),
     );
   if (!isSame)
-    addWarnings(exchange, claimWarnings(gateway.objects.view, gateway.store.view, object));
+    addWarnings(
+      exchange,
+      'stays-in-zone',
+      claimWarnings(gateway.objects.view, gateway.store.view, object),
+    );
   // Pod updates get no such warnings, because pods are rarely edited by hand.
   if (!isSame && (old === undefined || kind !== 'Pod'))
-    addWarnings(exchange, idleFieldsOf(kind, object));
+    addWarnings(exchange, 'idle-field', idleFieldsOf(kind, object));
 }
 
 /**
@@ -278,7 +301,7 @@ export function prepareChanged(
   );
   const next = unwrapPrepared(exchange, route.name, prepared);
   if (definition.id === 'PersistentVolumeClaim' && part === 'object')
-    addWarnings(exchange, movedClassWarnings(plain, old as PersistentVolumeClaim));
+    addWarnings(exchange, 'class-kept', movedClassWarnings(plain, old as PersistentVolumeClaim));
   if (exchange.isDraft !== true) checkChanged(exchange, next, old, part);
   return managedFields === undefined
     ? next
@@ -297,7 +320,7 @@ function checkChanged(
   checkOnlyDefault(exchange, next);
   if (part === 'object') warn(exchange, next, old);
   if (part === 'status' && !isCustom(id)) {
-    addWarnings(exchange, statusWarningsOf(id, next as ObjectTypes[KindName]));
+    addWarnings(exchange, 'as-in-kubernetes', statusWarningsOf(id, next as ObjectTypes[KindName]));
   }
   checkSigner(exchange, next, old, part);
 }

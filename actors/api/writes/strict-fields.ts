@@ -1,9 +1,9 @@
 // Refuses fields that a body contains twice, or warns about them, as the request asks. Parsers silently keep the last.
 
 import { isObject, repeatedKeys } from '../../../runtime/index.ts';
-import type { KindId } from '../../kinds/kinds.ts';
+import { isCustom, type KindId } from '../../kinds/kinds.ts';
 import { readObject, unknownField } from '../../kinds/object-reading.ts';
-import type { Exchange } from '../exchange.ts';
+import { addWarnings, type Exchange } from '../exchange.ts';
 import { PROTOBUF_TYPE } from '../protobuf/messages.ts';
 import { isApplyPatch } from '../patch/apply-patch.ts';
 import { decodeObject, isYaml, mediaTypeOf, repeatedYamlKeys, textOf } from '../request/body.ts';
@@ -67,7 +67,7 @@ function checkYaml(exchange: Exchange, text: string, isStrict: boolean, other: O
   const lines = repetitionsIn(exchange.request.body, text);
   if (lines.length === 0) return;
   if (!isStrict) {
-    exchange.warnings.push(...lines);
+    addWarnings(exchange, 'as-in-kubernetes', lines);
     return;
   }
   const { request, route } = exchange;
@@ -85,7 +85,7 @@ function checkPatch(exchange: Exchange, text: string, isStrict: boolean, other: 
   const faults = isJsonPatch ? operationFaults(text) : duplicateFields(text).map(duplicateField);
   if (faults.length === 0) return;
   if (!isStrict) {
-    exchange.warnings.push(...faults);
+    addWarnings(exchange, 'as-in-kubernetes', faults);
     return;
   }
   const unknown = isJsonPatch ? [] : unknownFields(exchange, JSON.parse(text), other).toSorted();
@@ -99,20 +99,28 @@ function checkJson(exchange: Exchange, text: string, isStrict: boolean, other: O
   const inOrder = strictFaults(text, unknownFields(exchange, JSON.parse(text), other));
   const faults = inOrder.length > 0 ? inOrder : duplicates.map(duplicateField);
   if (isStrict) throw unreadable(exchange, faults, other);
-  exchange.warnings.push(...faults);
+  addWarnings(exchange, 'as-in-kubernetes', faults);
 }
 
-/** Throws 400 or 422. The body must be valid otherwise. Warns of numbers that are rounded, too. */
+/** In a built-in kind, such a number is a bound or a duration. In a custom resource, it may identify something. */
+function checkNumbers(exchange: Exchange, text: string, isStrict: boolean): void {
+  const rounded = roundedNumbers(text)
+    .slice(0, NAMED_LIMIT)
+    .map((number) => `${number} is stored as ${Number(number)}: write it as a string`);
+  if (isStrict && rounded.length > 0 && isCustom(exchange.definition.id))
+    throw badRequest(`${rounded.join(', ')}, or accept that with kubectl's --validate=warn`);
+  addWarnings(exchange, 'number-rounded', rounded);
+}
+
+/** Throws 400 or 422. The body must be valid otherwise. Checks for numbers that are rounded, too. */
 export function checkDuplicateFields(exchange: Exchange, other?: string): void {
   const { request, route } = exchange;
   const validation = fieldValidation(request.query);
   const type = request.headers['content-type'];
   if (validation === 'Ignore' || mediaTypeOf(type) === PROTOBUF_TYPE) return;
   const text = textOf(request.body);
-  for (const number of roundedNumbers(text).slice(0, NAMED_LIMIT)) {
-    exchange.warnings.push(`${number} is stored as ${Number(number)}: write it as a string`);
-  }
   const isStrict = validation === 'Strict';
+  checkNumbers(exchange, text, isStrict);
   if (route.verb !== 'patch')
     (isYaml(type) ? checkYaml : checkJson)(exchange, text, isStrict, other);
   else (isApplyPatch(request) ? checkYaml : checkPatch)(exchange, text, isStrict, other);

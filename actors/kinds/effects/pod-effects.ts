@@ -87,7 +87,7 @@ export const POD_EFFECTS: EffectTable = {
   'core.v1.EnvVar': { 'node/containers': 'name value valueFrom' },
   'core.v1.EnvVarSource': {
     'node/containers': 'configMapKeyRef fieldRef resourceFieldRef secretKeyRef',
-    nobody: { fileKeyRef: { instead: 'the variable is empty' } },
+    nobody: { fileKeyRef: { instead: 'the container does not start' } },
   },
   'core.v1.ConfigMapKeySelector': { 'node/containers': 'key name optional' },
   'core.v1.SecretKeySelector': { 'node/containers': 'key name optional' },

@@ -212,6 +212,18 @@ describe('fields that are given twice', () => {
     assert.doesNotMatch(told, /9007199254740995/);
   });
 
+  it('refuses to round a number of a custom resource under strict validation', async () => {
+    const { ask } = await createDefiningFixture({ ...GEESE });
+    const goose = Buffer.from(
+      '{"apiVersion":"birds.example.com/v1","kind":"Goose","metadata":{"name":"a"},"spec":{"id":9007199254740993}}',
+    );
+    const geese = '/apis/birds.example.com/v1/namespaces/default/geese?dryRun=All&fieldValidation';
+    const refused = await ask('POST', `${geese}=Strict`, goose);
+    assert.equal(refused.status, 400);
+    assert.match(JSON.stringify(refused), /9007199254740993 is stored as/);
+    assert.equal((await ask('POST', `${geese}=Warn`, goose)).status, 201);
+  });
+
   it('warns of a large number only if it is read back with other digits, and names these', async () => {
     const { ask } = await createDefiningFixture();
     const warningsOf = async (maximum: string): Promise<string> => {
