@@ -255,5 +255,6 @@ export { baselineViolations } from './admission/machine-access/default-level.ts'
 export { privilegedCommand } from './admission/machine-access/default-level.ts';
 export { concealCommand } from './kinds/pod/concealed-command.ts';
 export { shellWord } from './kinds/pod/concealed-command.ts';
+export { grantedTo, keyInEffect } from './objects/access/namespace-grants.ts';
 export { FILE_OWNERS } from './kinds/pod/file-owners.ts';
 export { SHARED_NETWORKS } from './kinds/core/service-annotations.ts';

@@ -27,4 +27,4 @@ export type ApiWarning = string & { readonly hasCode: true };
 
 /** The warnings that Kubernetes sends too keep their exact text, which programs may compare. */
 export const apiWarning = (code: ApiWarningCode, text: string): ApiWarning =>
-  (code === 'as-in-kubernetes' ? text : `${text} [${code}]`) as ApiWarning;
+  (code === 'as-in-kubernetes' ? text : `[${code}] ${text}`) as ApiWarning;

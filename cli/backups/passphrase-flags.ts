@@ -70,9 +70,10 @@ async function prompt({ input, errStream, interrupted: signal }: Terminal): Prom
 }
 
 /** Prints a generated passphrase before anything depends on it. Throws if standard output does not take it. */
-export async function printPassphrase({ outStream }: Terminal, passphrase: string): Promise<void> {
+export async function printPassphrase(terminal: Terminal, passphrase: string): Promise<void> {
+  terminal.makeOutputPrivate?.();
   const error = await new Promise<Error | null | undefined>((done) =>
-    outStream.write(`${passphrase}\n`, done),
+    terminal.outStream.write(`${passphrase}\n`, done),
   );
   if (error)
     throw refused(

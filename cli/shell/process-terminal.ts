@@ -1,10 +1,20 @@
 // Connects a command to this process: its streams, its signals, its environment.
 
+import { fchmodSync, fstatSync } from 'node:fs';
 import { homedir } from 'node:os';
 import type { OutputPolicy, Terminal } from './terminal.ts';
 
 /** The exit codes that a shell expects after a signal. */
 const SIGNAL_CODES = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const;
+
+const OWNER_ONLY = 0o600;
+
+/** Only its owner and root can change a file's mode. */
+function makeOutputPrivate(): void {
+  const file = fstatSync(process.stdout.fd);
+  if (file.isFile() && [0, file.uid].includes(process.getuid?.() ?? -1))
+    fchmodSync(process.stdout.fd, OWNER_ONLY);
+}
 
 /** The first signal asks the command to end; the second ends the process at once. */
 export function processTerminal(): Terminal {
@@ -40,6 +50,7 @@ export function processTerminal(): Terminal {
     isInteractive: process.stdin.isTTY && process.stdout.isTTY,
     interrupted: interrupt.signal,
     setOutputPolicy: (policy) => (outputPolicy = policy),
+    makeOutputPrivate,
   };
 }
 

@@ -29,6 +29,8 @@ export interface Terminal {
   /** Aborts when the user wants the command to end (Ctrl-C). */
   readonly interrupted: AbortSignal;
   readonly setOutputPolicy: (policy: OutputPolicy) => void;
+  /** Call this before printing a secret. If standard output is a file, only its owner can read it afterwards. */
+  readonly makeOutputPrivate?: () => void;
   /** Default: those of this computer. */
   readonly ports?: CommandPorts;
 }

@@ -61,9 +61,8 @@ export type WarningCode =
   | 'zone-unreachable'
   | 'zone-without-schedule';
 
-/** The code ends the first line, so that a text can begin with a file and a line. */
-export const withCode = (code: WarningCode, text: string): string =>
-  text.replace(/$/m, ` [${code}]`);
+/** The code comes first, because a text may end with a command to copy. */
+export const withCode = (code: WarningCode, text: string): string => `[${code}] ${text}`;
 
 /** For a text that has its code already, such as the API server's. */
 export const codedWarningLine = (text: string): string => `Warning: ${text}\n`;

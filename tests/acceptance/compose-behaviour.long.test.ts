@@ -34,7 +34,7 @@ describe('the behaviour of a Compose project, compared with Docker', function ()
       );
       const located = output
         .split('\n')
-        .filter((line) => /^Warning: compose\.yaml:\d+: /.test(line))
+        .filter((line) => /^Warning: \S+ compose\.yaml:\d+: /.test(line))
         .join('\n');
       for (const { warning } of differences)
         if (warning !== undefined) assert.match(located, warning);

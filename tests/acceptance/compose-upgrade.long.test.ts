@@ -44,8 +44,10 @@ describe('a Compose project that release 0.5.0 has deployed', function () {
   });
   this.bail(true);
   const run = (script: string): Promise<string> => runOnLaptop(site(), `cd shop; ${script}`);
-  const containers = (): Promise<string> =>
-    run("skein get pods -n shop -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'");
+  const containers = (selector = 'app'): Promise<string> =>
+    run(
+      `skein get pods -n shop -l '${selector}' -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'`,
+    );
   let released: string;
 
   async function expectDataAndRoutes(): Promise<void> {
@@ -72,16 +74,21 @@ describe('a Compose project that release 0.5.0 has deployed', function () {
       ../old/skein login '${/^https:\S+$/m.exec(invitation)![0]}'
       ../old/skein deploy`);
     await expectDataAndRoutes();
-    released = await containers();
   });
 
-  it('keeps its containers when this release deploys it to the old machines', async () => {
-    assert.match(await run('skein deploy'), /^no changes$/m);
-    assert.equal(await containers(), released);
+  it('restarts only the service with mounted files when this release deploys it to the old machines', async () => {
+    const others = await containers('app!=web');
+    assert.match(await run('skein deploy'), /^update +web: mounts/m);
+    assert.equal(await containers('app!=web'), others);
     await expectDataAndRoutes();
+    assert.match(await run('skein deploy'), /^no changes$/m);
+    released = await eventually(
+      () => containers(),
+      (ids) => ids.split(' ').length === 4,
+    );
   });
 
-  it('keeps them through the upgrade, and through the next deployment', async () => {
+  it('keeps its containers through the upgrade, and through the next deployment', async () => {
     await run(`skein upgrade apply ${await currentArchive()}; skein upgrade finish`);
     assert.match(await run('skein deploy'), /^no changes$/m);
     assert.equal(await containers(), released);
@@ -107,7 +114,10 @@ describe('a Compose project that release 0.5.0 has deployed', function () {
 
   it('can still be deployed by the command line of 0.5.0', async () => {
     await run('RELEASE=3 ../old/skein deploy');
-    assert.match(await run('RELEASE=3 skein deploy'), /^no changes$/m);
+    await expectDataAndRoutes();
+    const others = await containers('app!=web');
+    await run('RELEASE=3 skein deploy');
+    assert.equal(await containers('app!=web'), others);
     await expectDataAndRoutes();
   });
 });

@@ -54,10 +54,30 @@ describe('host firewalls', function () {
     assert.doesNotMatch(await ufw.run('skein doctor --probe'), /the firewall of/);
   });
 
-  it('close no Service by default, which the doctor says, and keep neighbours from pods', async () => {
-    await ufw.run(DATABASE);
+  it('keep a Service closed until they get the printed rules, and keep neighbours from pods', async () => {
+    const applied = await ufw.run(`{ ${DATABASE}\n} 2>&1`);
+    await ufw.run('skein wait pod/db --for condition=Ready --timeout 120s');
+    await eventually(
+      async () =>
+        (
+          await ufw.tryRun(
+            'curl -fsS -m 2 $(skein get service db -o jsonpath={.spec.clusterIP}):5432',
+          )
+        ).code,
+      (code) => code === 0,
+    );
+    for (const host of [UFW, FIREWALLD]) assert.equal(await answers(`${host}:5432`), false, host);
+    await ufw.run(/ufw allow 5432\/tcp/.exec(applied)![0]);
+    await firewalld.run(/firewall-cmd .*5432.*/.exec(applied)![0]);
     await untilPort(UFW, true);
     await untilPort(FIREWALLD, true);
+    assert.equal(await answers(`${UFW}:30432`), false);
+    await ufw.run('ufw allow 30432/tcp');
+    await firewalld.run('firewall-cmd --add-port=30432/tcp');
+    await eventually(
+      () => answers(`${UFW}:30432`),
+      (is) => is,
+    );
     assert.match(await doctor(), /PostgreSQL of Service default\/db .* 5432 and 30432/);
     const pod = (await ufw.run("skein get pod db -o 'jsonpath={.status.podIP}'")).trim();
     assert.equal((await site().onLaptop(`ip route add ${pod} via ${UFW}`)).code, 0);
@@ -70,7 +90,8 @@ describe('host firewalls', function () {
     'route deny proto tcp to any port 5432',
   ]) {
     it(`close a Service with ufw ${rule}`, async () => {
-      await ufw.run(`ufw ${rule}`);
+      // The first rule that matches decides.
+      await ufw.run(`ufw ${rule.replace('deny', 'prepend deny')}`);
       await untilPort(UFW, false);
       await ufw.run(`ufw ${rule.replace('deny', 'delete deny')}`);
       await untilPort(UFW, true);
@@ -78,7 +99,7 @@ describe('host firewalls', function () {
   }
 
   it('keep a denial through a reload and a restart of the peer', async () => {
-    await ufw.run('ufw default reject routed; ufw deny 5432');
+    await ufw.run('ufw default reject routed; ufw prepend deny 5432');
     await untilPort(UFW, false);
     for (const command of ['ufw reload', 'systemctl stop skein', 'systemctl start skein']) {
       await ufw.run(command);

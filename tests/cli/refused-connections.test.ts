@@ -57,7 +57,10 @@ describe('a connection between pods', () => {
 
   it('is evaluated only if the arguments are valid', async () => {
     const refusals: readonly (readonly [string, RegExp])[] = [
-      ['pod/a --from nobody', /no pod "nobody" in namespace x: use POD, NAMESPACE\/POD/],
+      [
+        'pod/a --from nobody',
+        /no pod "nobody" in namespace x: use a workload, POD, NAMESPACE\/POD/,
+      ],
       ['pod/a --from b --port 99999', /"99999" is not a port: use a form such as 80 or 53\/UDP/],
       ['pod/a --port 80', /--port needs --from/],
     ];

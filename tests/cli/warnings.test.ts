@@ -92,7 +92,7 @@ const API_REASONS: Readonly<Record<ApiWarningCode, string>> = {
   'invalid-restored': 'the object is restored as it was saved',
   'key-kept': 'the Secret has the same readers as before, as in Kubernetes',
   'large-manifest': 'the manifest is stored whole',
-  'locked-out': 'access ends, and none is given',
+  'locked-out': 'access ends, and a workload that would gain some is an error',
   'not-mirrored': "a quorum of the home zone has the write, and the other zones' mirrors follow",
   'number-rounded':
     'in a built-in kind it is a bound or a duration, and `apply` refuses it in a custom resource',

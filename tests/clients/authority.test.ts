@@ -64,7 +64,10 @@ describe('kubectl, while the authority of the cluster is replaced', function () 
       for (const kubeconfig of [old, fresh]) {
         const { code, err } = await nodesBy(kubeconfig, peer);
         assert.equal(code, 0, err);
-        const isTold = /^Warning: this kubeconfig stops working .*skein kubeconfig/m.test(err);
+        const isTold =
+          /^Warning: \[old-certificate\] this kubeconfig stops working .*skein kubeconfig/m.test(
+            err,
+          );
         assert.equal(isTold, kubeconfig === old, err);
       }
     }

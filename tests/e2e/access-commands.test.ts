@@ -1,7 +1,7 @@
 // The commands that give and end access, at real peers and without a browser. `users.test.ts` adds browsers and kubectl.
 
 import assert from 'node:assert/strict';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { askOnce } from '../../cli/access/sign-in-link.ts';
 import { readKubeconfig } from '../../cli/client/kubeconfig/kubeconfig.ts';
@@ -10,7 +10,7 @@ import { runAs } from '../cli/api-server.ts';
 import { PROGRAM } from '../program.ts';
 import { somePorts } from '../some-ports.ts';
 import { eventually } from '../until.ts';
-import { temporaryDirectory, type Ran } from './cluster.ts';
+import { run, temporaryDirectory, type Ran } from './cluster.ts';
 import { createSmallZone, insist, type SmallZone } from './small-zone.ts';
 import { startSpoken } from './spoken-program.ts';
 
@@ -71,6 +71,16 @@ describe('the commands for access', () => {
     outOf(await as('anna', 'logout'));
     assert.equal(existsSync(fileOf('anna')), false);
     assert.equal(await admin('user remove anna'), 'user anna removed');
+  });
+
+  it('makes a file private before it prints a secret there', async () => {
+    const file = join(home.path, 'secret');
+    const kubeconfig = join(peers.directoryOf('ada'), 'kubeconfig');
+    for (const line of ['kubeconfig', 'token create']) {
+      const script = `umask 022; rm -f "$3"; "$0" "$1" ${line} --kubeconfig "$2" > "$3"`;
+      outOf(await run('sh', ['-c', script, process.execPath, PROGRAM, kubeconfig, file]));
+      assert.equal(statSync(file).mode & 0o777, 0o600, line);
+    }
   });
 
   it('lists and revokes API tokens', async () => {

@@ -28,7 +28,6 @@ export interface RoleSource {
 const READS: readonly string[] = ['get', 'list', 'watch'];
 const HARMLESS_RESOURCES: readonly string[] = ['events', 'leases', 'localsubjectaccessreviews'];
 const HARMLESS_SUBRESOURCES: readonly string[] = ['status', 'scale', 'eviction', 'binding'];
-const ACCOUNT = 'system:serviceaccount:';
 
 /** Whether such a request could change what the pods of a namespace do. */
 export const isGuardedWrite = (verb: string, resource: string, subresource = ''): boolean =>
@@ -48,9 +47,12 @@ const makesAdministrators = (
 export const namespaceOfAccount = (user: string): string | undefined =>
   /^(?:zone:[^:]+:)?system:serviceaccount:([^:]+):/.exec(user)?.[1];
 
+export const accountName = (namespace: string, name: string): string =>
+  `system:serviceaccount:${namespace}:${name}`;
+
 /** As the grant `trusted-writers` names it. */
 function entryOf({ kind, name, namespace }: Subject, home = ''): string {
-  if (kind === 'ServiceAccount') return `${ACCOUNT}${namespace || home}:${name}`;
+  if (kind === 'ServiceAccount') return accountName(namespace || home, name);
   return `${kind === 'Group' ? 'group:' : ''}${withoutZone(name)}`;
 }
 

@@ -61,18 +61,26 @@ export function refuseByDefault(
   if (enforcedLevel(home) === 'privileged') return undefined;
   // The machine's own root has started a static pod, of which this is only the picture.
   if (user.groups.includes('system:nodes') && isMirror(object as Pod)) return undefined;
-  if (old !== undefined && isSamePod(served.id, object!, old)) return undefined;
-  const violations = baselineViolations(object!);
-  if (violations.length === 0) return undefined;
+  const why = whyBeyondBaseline(served.id, object!, old, namespace);
   // By default, `kubectl debug` asks for the capability SYS_PTRACE.
-  const remedy =
+  const hint =
     subresource === 'ephemeralcontainers'
-      ? 'Give kubectl debug the flag --profile=baseline. Or a cluster administrator'
-      : 'A cluster administrator';
-  return forbidden(
-    request,
-    `violates PodSecurity "${standardText(BASELINE)}": ${formatViolations(violations)}. ${remedy} can let the pods of this namespace control their machines: ${privilegedCommand(namespace)}`,
-  );
+      ? '\nOr give kubectl debug the flag --profile=baseline'
+      : '';
+  return why === undefined ? undefined : forbidden(request, why + hint);
+}
+
+/** Undefined if the object has no pod that needs more than `baseline`, or had the same one before. */
+export function whyBeyondBaseline(
+  id: KindId,
+  next: KubernetesObject,
+  old: KubernetesObject | undefined,
+  namespace: string,
+): string | undefined {
+  if (!hasPod(id) || (old !== undefined && isSamePod(id, next, old))) return undefined;
+  const violations = baselineViolations(next);
+  if (violations.length === 0) return undefined;
+  return `violates PodSecurity "${standardText(BASELINE)}": ${formatViolations(violations)}. A cluster administrator can let the pods of this namespace control their machines: ${privilegedCommand(namespace)}`;
 }
 
 const isSamePod = (id: KindId, next: KubernetesObject, old: KubernetesObject): boolean =>

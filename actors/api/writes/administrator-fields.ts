@@ -1,15 +1,21 @@
 // The fields that only cluster administrators may set, whatever a user's role allows, because they reach beyond a namespace.
 
 import type { PersistentVolume, Service } from 'kubernetes-types/core/v1.d.ts';
-import type { KubernetesObject } from '../../kinds/kinds.ts';
-import { GRANT_KEYS, grantedTo } from '../../objects/access/namespace-grants.ts';
-import { INHERITED_LEVEL, enforcedLevel } from '../../admission/machine-access/default-level.ts';
+import type { KindId, KubernetesObject } from '../../kinds/kinds.ts';
+import { GRANT_KEYS } from '../../objects/access/namespace-grants.ts';
+import {
+  ENFORCE_LABEL,
+  INHERITED_LEVEL,
+  TEMPLATED_KINDS,
+  enforcedLevel,
+} from '../../admission/machine-access/default-level.ts';
 import { type Exchange, namesOf } from '../exchange.ts';
 import { forbidden } from '../status.ts';
 import { hasMigrated } from '../../objects/upgrade/migration.ts';
 import { externalIpsMigration, whyOnlyAdministrators } from '../../objects/routing/external-ips.ts';
 import { machineAccessMigration } from '../../admission/machine-access/access-migration.ts';
-import { writersOf, trustCommand } from '../../admission/machine-access/trusted-writers.ts';
+import { whyBeyondBaseline } from '../../admission/pod-security/pod-security.ts';
+import type { ObjectView } from '../../objects/objects.ts';
 
 function whyNotNamespace(next: KubernetesObject, old?: KubernetesObject): string | undefined {
   const changed = [...GRANT_KEYS, INHERITED_LEVEL].find(
@@ -27,6 +33,22 @@ function whyNotVolume(next: PersistentVolume, old?: PersistentVolume): string | 
   const { hostPath, local, flexVolume } = next.spec ?? {};
   return old === undefined && (hostPath ?? local ?? flexVolume) !== undefined
     ? 'only a cluster administrator, or a pod of a privileged namespace, may create a volume from a path of a machine'
+    : undefined;
+}
+
+/** A label refuses only the pods. The workload would wait, and start once an administrator raised the level. */
+function whyNotWorkload(
+  view: Pick<ObjectView, 'get'>,
+  id: KindId,
+  next: KubernetesObject,
+  old: KubernetesObject | undefined,
+): string | undefined {
+  if (!TEMPLATED_KINDS.some((kind) => kind === id)) return undefined;
+  const { namespace = '' } = next.metadata ?? {};
+  const home = view.get('Namespace', '', namespace);
+  const isLabelled = home?.metadata.labels?.[ENFORCE_LABEL] !== undefined;
+  return isLabelled && enforcedLevel(home) !== 'privileged'
+    ? whyBeyondBaseline(id, next, old, namespace)
     : undefined;
 }
 
@@ -49,7 +71,7 @@ function whyNot(
         ? whyNotVolume(next as PersistentVolume, old as PersistentVolume | undefined)
         : undefined;
     default:
-      return undefined;
+      return whyNotWorkload(gateway.objects.view, definition.id, next, old);
   }
 }
 
@@ -62,27 +84,4 @@ export function checkAdministratorFields(
   const why = whyNot(exchange, next, old);
   if (why !== undefined && !exchange.authorization.mayAll(exchange.user))
     throw forbidden(namesOf(exchange), next.metadata?.name ?? '', why);
-}
-
-/** Names the users who lose their write access because the namespace becomes privileged. */
-export function lockedOutWarnings(
-  { definition, gateway, authorization }: Exchange,
-  next: KubernetesObject,
-  old?: KubernetesObject,
-): readonly string[] {
-  if (definition.id !== 'Namespace' || enforcedLevel(next) !== 'privileged') return [];
-  if (enforcedLevel(old) === 'privileged') return [];
-  const { view } = gateway.objects;
-  const name = next.metadata!.name!;
-  const bindings = [...view.list('ClusterRoleBinding'), ...view.list('RoleBinding', name)];
-  const trusted = grantedTo(next, 'trusted-writers');
-  const writers = writersOf(
-    name,
-    { bindings, rulesOf: authorization.roleRules },
-    gateway.store.view,
-  ).filter((writer) => !trusted.includes(writer));
-  if (writers.length === 0) return [];
-  return [
-    `${writers.join(', ')} cannot write in namespace ${name} while it is privileged, except from the pods of such a namespace. To trust them with the whole cluster: ${trustCommand(next, writers)}`,
-  ];
 }

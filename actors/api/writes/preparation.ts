@@ -38,9 +38,10 @@ import { movedClassWarnings } from '../../kinds/core/previous-classes.ts';
 import { droppedImageWarnings } from '../../objects/images/zone-images.ts';
 import { protectionWarnings } from './protection-warnings.ts';
 import { ruleWarnings } from './rule-warnings.ts';
-import { checkAdministratorFields, lockedOutWarnings } from './administrator-fields.ts';
+import { checkAdministratorFields } from './administrator-fields.ts';
 import { closedPortWarnings } from '../../objects/routing/firewall-defaults.ts';
 import { withNamedZones } from '../../objects/federation/named-zones.ts';
+import { checkRaisedNamespace } from './raised-namespaces.ts';
 
 /** The part of an object that a write may change. */
 export type Part = 'object' | 'finalize' | StatusSubresource | PartName;
@@ -167,6 +168,7 @@ function checkOnlyDefault(exchange: Exchange, next: KubernetesObject): void {
 function checkNew(exchange: Exchange, object: KubernetesObject): void {
   checkEscalation(exchange, object, undefined);
   checkAdministratorFields(exchange, object);
+  checkRaisedNamespace(exchange, object);
   checkOnlyDefault(exchange, object);
   checkSigner(exchange, object, undefined, 'object');
   warn(exchange, object);
@@ -237,7 +239,6 @@ function warn(exchange: Exchange, object: KubernetesObject, old?: KubernetesObje
       'protection-gap',
       protectionWarnings(gateway.objects.view, gateway.store.view, kind, object, old),
     );
-  addWarnings(exchange, 'locked-out', lockedOutWarnings(exchange, object, old));
   if (kind === 'Service')
     addWarnings(
       exchange,
@@ -317,6 +318,7 @@ function checkChanged(
   const { id } = exchange.definition;
   checkEscalation(exchange, next, old);
   checkAdministratorFields(exchange, next, old);
+  checkRaisedNamespace(exchange, next, old);
   checkOnlyDefault(exchange, next);
   if (part === 'object') warn(exchange, next, old);
   if (part === 'status' && !isCustom(id)) {

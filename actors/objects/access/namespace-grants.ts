@@ -26,17 +26,19 @@ const entriesOf = (text = ''): readonly string[] =>
     .map((entry) => entry.trim())
     .filter((entry) => entry !== '');
 
+/** The annotation that counts. */
+export const keyInEffect = (namespace: Granted, grant: NamespaceGrant): string =>
+  namespace?.metadata?.annotations?.[grantKey(grant)] === undefined
+    ? inheritedKey(grant)
+    : grantKey(grant);
+
 /** The entries that are in effect. */
-export function grantedTo(namespace: Granted, grant: NamespaceGrant): readonly string[] {
-  const { annotations = {} } = namespace?.metadata ?? {};
-  return entriesOf(annotations[grantKey(grant)] ?? annotations[inheritedKey(grant)]);
-}
+export const grantedTo = (namespace: Granted, grant: NamespaceGrant): readonly string[] =>
+  entriesOf(namespace?.metadata?.annotations?.[keyInEffect(namespace, grant)]);
 
 /** The entries that are in effect although no administrator has confirmed them. */
 export const unconfirmedIn = (namespace: Granted, grant: NamespaceGrant): readonly string[] =>
-  namespace?.metadata?.annotations?.[grantKey(grant)] === undefined
-    ? grantedTo(namespace, grant)
-    : [];
+  keyInEffect(namespace, grant) === inheritedKey(grant) ? grantedTo(namespace, grant) : [];
 
 const quoted = (text: string): string => (/^[\w@%+=:,./-]*$/.test(text) ? text : shellWord(text));
 

@@ -15,6 +15,8 @@ import { remoteSources } from '../../node/routing/policies/proxy-identity.ts';
 import { addressesOfNode } from '../../objects/routing/machine-ports.ts';
 import type { ConnectionEnd, PolicyDenial } from '../../node/routing/policies/verdict.ts';
 import { isolationRemedy } from '../../kinds/pod/compose-pod.ts';
+import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
+import { selectorOf } from '../../kinds/values/label-selectors.ts';
 
 const PROTOCOLS = ['TCP', 'UDP', 'SCTP'];
 
@@ -122,6 +124,22 @@ export function podNamed(
     : { code: 'forbidden', why: `you may not see pods in namespace ${namespace}` };
 }
 
+/** A running pod of the workload with this name. */
+export function podOfWorkload(
+  view: ObjectView,
+  namespace: string,
+  name: string,
+): Stored<'Pod'> | undefined {
+  const workload =
+    view.get('Deployment', namespace, name) ??
+    view.get('StatefulSet', namespace, name) ??
+    view.get('DaemonSet', namespace, name);
+  const selector = selectorOf(workload?.spec?.selector);
+  return (
+    selector && view.listSelected('Pod', namespace, selector).find((pod) => !isPodTerminal(pod))
+  );
+}
+
 function callerNamed(
   view: ObjectView,
   home: string,
@@ -138,13 +156,13 @@ function callerNamed(
   const named = podNamed(at?.[0] ?? withoutKind(from), home, may);
   if ('code' in named) return named;
   const { namespace, name } = named;
-  const pod = view.get('Pod', namespace, name);
+  const pod = view.get('Pod', namespace, name) ?? podOfWorkload(view, namespace, name);
   if (pod !== undefined) {
     const node = pod.spec?.hostNetwork === true ? pod.spec.nodeName : undefined;
-    return { called: `pod ${namespace}/${name}`, node, ...partyOfPod(view, pod) };
+    return { called: `pod ${namespace}/${pod.metadata.name}`, node, ...partyOfPod(view, pod) };
   }
   if (from === 'ingress') return { called: 'the ingress proxy', addresses: [], isProxy: true };
-  const why = `there is no pod "${name}" in namespace ${namespace}: use POD, NAMESPACE/POD or an address`;
+  const why = `there is no pod "${name}" in namespace ${namespace}: use a workload, POD, NAMESPACE/POD or an address`;
   return { code: 'not-found', why };
 }
 

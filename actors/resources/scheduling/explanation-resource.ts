@@ -20,6 +20,7 @@ import {
 } from './deployment-explanation.ts';
 import { apiVersion, refuse, reply, type BuiltBy } from '../extra-replies.ts';
 import { jobOf } from '../../kinds/batch/batch-options.ts';
+import { podOfWorkload } from '../routing/connection-explanation.ts';
 
 /** Undefined when there is no such object. */
 type Explained =
@@ -71,13 +72,17 @@ export const explanations = (deps: ExplanationDependencies): ExtraResource => ({
     }
     const from = query.get('from');
     if (from !== null) {
-      if (plural !== 'pods') {
+      const target = name.slice(dot + 1);
+      const podName =
+        plural === 'pods'
+          ? target
+          : podOfWorkload(deps.objects.view, namespace, target)?.metadata.name;
+      if (podName === undefined)
         return refuse(
           'invalid',
-          `connections can be explained only for a pod, and ${name} is not one`,
+          `${name} has no running pod in this zone: name a pod, as pod/NAME`,
         );
-      }
-      const pod = { namespace, name: name.slice(dot + 1) };
+      const pod = { namespace, name: podName };
       const asked = { from, port: query.get('port') };
       const explained = await explainZoneConnection(deps, pod, asked, may);
       if ('code' in explained) return refuse(explained.code, explained.why);

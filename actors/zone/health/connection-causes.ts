@@ -29,13 +29,16 @@ import { readyPodsOf } from './symptoms/traffic-explanations.ts';
 import { isolationRemedy } from '../../kinds/pod/compose-pod.ts';
 
 const NAMES_LIMIT = 8;
+/** Isolation applies to all ports alike. */
+const ANY_PORT = 1;
 
 const CONNECTION_ERROR =
-  /refused|timed? ?out|unreachable|no route|(?:not|n't|unable to|failed to) (?:connect|resolve|translate)|connect(?:ion|\(\))? (?:to .* )?failed|not found in upstream|no such host|bad address|name or service|name resolution|UnknownHost|ENOTFOUND|EAI_AGAIN|waiting for/i;
+  /refused|timed? ?out|unreach|no route|(?:not|n't|unable to|failed to) (?:connect|resolve|translate)|connect(?:ion|\(\))? (?:to .* )?failed|not found in upstream|no such host|bad address|name or service|name resolution|UnknownHost|ENOTFOUND|EAI_AGAIN|waiting for/i;
 /** How resolvers' errors name their host. */
 const UNRESOLVED =
   /(?:not found in upstream|translate host name|bad address|lookup|ENOTFOUND|EAI_AGAIN|resolve(?: host)?:?|UnknownHostException:|server host) ["']?([\w.-]+)/gi;
 const ADDRESS = /(?<![\w.-])([\w.-]{1,253}):(\d{2,5})\b/g;
+const DOTTED_NAME = /(?<![\w.-])[\w-]{1,63}(?:\.[\w-]{1,63}){1,4}/g;
 
 /** A pod whose container fails, and what that container has printed. */
 export interface Suspect {
@@ -193,6 +196,35 @@ function unpublishedPeer(
   };
 }
 
+/** The pod behind a pod's address, a Service's address, or SERVICE.NAMESPACE. */
+function podBehind(host: string, { view, records }: Observations): Stored<'Pod'> | undefined {
+  const [, name = '', namespace = ''] = /^([^.]+)\.([^.]+)(?:\.svc\b.*)?$/.exec(host) ?? [];
+  const service =
+    view.get('Service', namespace, name) ?? view.listLeadingTo('Service', { address: host })[0];
+  return service === undefined
+    ? podAtAddress(view, networkOf(records), host)
+    : readyPodsOf(service, view)[0];
+}
+
+/** Names nothing of the other namespace but what the suspect's log or variables have. */
+function isolationCause(
+  { pod }: Suspect,
+  reference: HostReference,
+  seen: Observations,
+): Cause | undefined {
+  const target = podBehind(reference.host, seen);
+  if (target === undefined || target.metadata.namespace === pod.metadata.namespace)
+    return undefined;
+  const declared = lastingContainers(target.spec).flatMap(({ ports = [] }) => ports);
+  const port = reference.port ?? declared[0]?.containerPort ?? ANY_PORT;
+  const text = isolationRemedy(pod, target);
+  if (text === undefined || seen.refusingPolicies(pod, target, port).length === 0) return undefined;
+  return {
+    why: `${subjectPhrase(reference)}, but connections to that namespace are dropped`,
+    remedies: [{ text }],
+  };
+}
+
 function causeOf(
   suspect: Suspect,
   reference: HostReference,
@@ -261,9 +293,17 @@ export function connectionCause(suspect: Suspect, seen: Observations): Cause | u
   const others = configured.filter(
     (one) => !isLogged(one) && typeof serviceAt(pod, one.host, seen.view) === 'object',
   );
+  const elsewhere = [
+    ...logged,
+    ...(text.match(DOTTED_NAME) ?? []).map((host) => ({ host, port: undefined })),
+    ...configured,
+  ];
   for (const reference of [...configured.filter(isLogged), ...logged, ...others]) {
     const cause = causeOf(suspect, reference, seen);
     if (cause !== undefined) return cause;
   }
-  return undefined;
+  return elsewhere
+    .values()
+    .map((reference) => isolationCause(suspect, reference, seen))
+    .find((cause) => cause !== undefined);
 }

@@ -23,6 +23,7 @@ import type { Observations, Symptom } from './symptoms/symptom.ts';
 import { readyPodsOf, workloadsOf } from './symptoms/traffic-explanations.ts';
 import { responseProblem, responseText } from './url-response.ts';
 import { formerNamespaceOf } from './comparison/route-changes.ts';
+import { firewallClosure } from './firewall-closure.ts';
 
 const portOf = ({ port, protocol }: URL): number =>
   Number(port) || (protocol === 'https:' ? 443 : 80);
@@ -81,13 +82,20 @@ export function proxyTargetOf(
 
 const hostOf = ({ hostname }: URL): string => hostname.replaceAll(/^\[|\]$/g, '');
 
+const namesService = (host: string, { metadata }: Stored<'Service'>): boolean =>
+  `${host}.`.startsWith(`${metadata.name}.${metadata.namespace}.`) &&
+  /^[^.]+\.[^.]+(\.svc\b.*)?$/.test(host);
+
+/** Whether only the cluster's own pods and machines can use the URL. */
+const isInternal = (url: URL, service: Stored<'Service'>): boolean =>
+  namesService(hostOf(url), service) ||
+  [...(service.spec?.clusterIPs ?? []), ...recordedVirtualIps(service)].includes(hostOf(url));
+
 /** `aliases` are other addresses at which a load balancer answers for the URL's host. */
 function answersAt(url: URL, service: Stored<'Service'>, aliases: readonly string[]): boolean {
-  const { metadata, spec, status } = service;
+  const { spec, status } = service;
   const host = hostOf(url);
-  const isNamed =
-    `${host}.`.startsWith(`${metadata.name}.${metadata.namespace}.`) &&
-    /^[^.]+\.[^.]+(\.svc\b.*)?$/.test(host);
+  const isNamed = namesService(host, service);
   // Clients of a headless Service choose their ports themselves.
   if (isNamed && spec?.clusterIP === 'None') return true;
   if (recordedVirtualIps(service).includes(host)) return true;
@@ -175,7 +183,9 @@ export function urlSymptoms(
     const workloads = workloadsOf(pods, view);
     return [
       ...known,
-      failure ? { ...routed, ...failure, namespace: owner.namespace, causes, workloads } : routed,
+      failure
+        ? { ...routed, ...failure, namespace: owner.namespace, causes, workloads }
+        : { ...routed, ...firewallClosure(view, hostOf(url), portOf(url)) },
     ];
   }
   const services = view.list('Service', namespace || undefined);
@@ -191,6 +201,9 @@ export function urlSymptoms(
       service.spec.ports?.some(({ port }) => port === portOf(url)) === true;
     const { isClosed, ...limit } =
       (isExternalIP ? undefined : publishingLimit(hostOf(url), seen)) ?? {};
+    const closure = isInternal(url, service)
+      ? undefined
+      : firewallClosure(view, hostOf(url), portOf(url), subject.namespace);
     const closed = {
       rule: 'not-published',
       impact: 'outage',
@@ -198,7 +211,7 @@ export function urlSymptoms(
     } as const;
     return [
       ...finder.symptomsOf(subject),
-      { ...routed, ...limit, ...(isClosed === true && closed) },
+      { ...routed, ...limit, ...(isClosed === true ? closed : closure) },
     ];
   }
   // An Ingress that is not served at all is in no route table.

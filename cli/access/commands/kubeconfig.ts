@@ -43,6 +43,7 @@ export const kubeconfigCommand: Command = {
       throw wrongUsage(`--server ${given} ${why}.`);
     }
     const use = args.isSet('internal') === true ? 'internal' : 'elsewhere';
+    terminal.makeOutputPrivate?.();
     if (zones.length < 2) return terminal.out(await contextsByPeer(client, use));
     // A user of one namespace may not list the peers.
     const entry = (await peerServers(client, use).catch(() => [])).find(({ isAsked }) => isAsked);

@@ -54,6 +54,7 @@ export const tokenCreateCommand: Command = {
     const { client } = await session();
     const tokens = args.isSet('api') === true ? client.api.bearerTokens : client.api.joinTokens;
     const { status } = await tokens.create<{ readonly status: NewTokenStatus }>({ spec });
+    terminal.makeOutputPrivate?.();
     terminal.out(`${status.token}\n`);
     terminal.err(`Valid until ${status.expiresAt}.\n`);
   },

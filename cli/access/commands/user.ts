@@ -10,6 +10,7 @@ import { listFlags, printList } from '../list-flags.ts';
 import { warnOfPendingZones, revoke } from '../revocation.ts';
 import type { Invitation, UserObject } from '../../../actors/index.ts';
 import { optionalSecondsFlag } from '../../shell/argument-checks.ts';
+import { withdrawTrust } from '../trust-withdrawal.ts';
 
 const ROLES = ['view', 'edit', 'admin'];
 
@@ -48,6 +49,7 @@ async function printLink(
 ): Promise<void> {
   const { renderUnicodeCompact } = await import('uqr');
   terminal.err(`${renderUnicodeCompact(link, { border: 2 })}\n`);
+  terminal.makeOutputPrivate?.();
   terminal.out(`${link}\n`);
   terminal.err(
     `This link signs in ${spec.user}, with ${rolesText(status.roles ?? [spec])}. It works once, until ${status.expiresAt}.\n` +
@@ -161,6 +163,7 @@ export const userRemoveCommand: Command = {
       terminal.out(
         `user ${name} removed${hasRoles === true ? ` from namespace ${namespace}` : ''}\n`,
       );
+      await withdrawTrust(client, name, namespace);
       const removeIn = async (zone: string): Promise<void> => {
         await revoke({ client: await inZone(zone), terminal }, 'users', name);
         terminal.out(`user ${name} removed in zone ${zone}\n`);

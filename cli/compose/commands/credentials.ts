@@ -121,6 +121,7 @@ const create: Command = {
       identity === undefined
         ? await createSecretCredential(client, id)
         : await createOidcCredential(client, id, identity);
+    terminal.makeOutputPrivate?.();
     terminal.out(`${encodeCredential(kubeconfigText(current, contexts, 'skein-ci'))}\n`);
     const secrecy =
       identity === undefined ? 'It is a secret, and is shown only once' : 'It contains no secret';

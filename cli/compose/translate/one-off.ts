@@ -6,6 +6,7 @@ import type { AppService, KubeObject } from './context.ts';
 import { containerPath } from './extension.ts';
 import { compact, objectName, REVISION_LABEL, SERVICE_LABEL } from './names.ts';
 import { templateOf } from './pod-template.ts';
+import { FILE_OWNERS, HOST_DEVICES } from '../../../actors/index.ts';
 
 export const ONE_OFF = 'skein.dev/compose-one-off';
 
@@ -71,6 +72,9 @@ export function oneOffPod(service: AppService, run: OneOff): KubeObject {
     ...(workload.kind === 'DaemonSet' ? [SERVICE_LABEL] : []),
   ];
   const labels = Object.entries(metadata!.labels!).filter(([label]) => !dropped.includes(label));
+  const access = Object.entries(metadata!.annotations ?? {}).filter(([key]) =>
+    [FILE_OWNERS, HOST_DEVICES].includes(key),
+  );
   const { topologySpreadConstraints: _t, ...settings } = spec;
   return {
     apiVersion: 'v1',
@@ -78,7 +82,7 @@ export function oneOffPod(service: AppService, run: OneOff): KubeObject {
     metadata: compact({
       name: run.name,
       labels: { ...Object.fromEntries(labels), [ONE_OFF]: 'true' },
-      annotations: { ...run.labels },
+      annotations: { ...run.labels, ...Object.fromEntries(access) },
     }),
     spec: {
       ...settings,

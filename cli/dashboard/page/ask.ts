@@ -48,7 +48,7 @@ async function send(path: string, request: ApiRequest, isRetry = false): Promise
     throw new Refused(0, error instanceof Error ? error.message : 'no response');
   });
   const warnings = (response.headers.get('warning') ?? '').matchAll(
-    /"the result is incomplete: ([^"]*) \[incomplete\]/g,
+    /"\[incomplete\] [^:]+: ([^"]*)/g,
   );
   request.onMissing?.([...warnings].map(([, text = '']) => text));
   if (response.ok) return response;

@@ -60,6 +60,7 @@ export const cloudInitCommand: Command = {
       ttlSeconds,
       flags,
     });
+    terminal.makeOutputPrivate?.();
     terminal.out(userData);
     if (privateAddresses !== undefined)
       terminal.err(

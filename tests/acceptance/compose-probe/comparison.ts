@@ -103,7 +103,7 @@ export function entryFor(
     .split('\n')
     .filter(
       (line) =>
-        /^Warning: \S+:\d+: /.test(line) && line.includes(`services.${difference.service}.`),
+        /^Warning: \S+ \S+:\d+: /.test(line) && line.includes(`services.${difference.service}.`),
     );
   const named = namesOf(model).get(difference.key.split(' ').at(-1)!) ?? '';
   const networksOf = (key: string): readonly string[] =>

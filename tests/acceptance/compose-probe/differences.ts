@@ -30,7 +30,7 @@ export interface ListedDifference {
   readonly appliesTo?: (service: ComposeService, difference: Difference, target: Target) => boolean;
   /** The words with which the guide lists it. */
   readonly listed: string;
-  /** If it can do harm: what the deployment says about the service, after `Warning: FILE:LINE:`. */
+  /** If it can do harm: what the deployment says about the service, after `Warning: [CODE] FILE:LINE:`. */
   readonly warning?: RegExp;
 }
 

@@ -148,7 +148,7 @@ describe('a read', () => {
     const response = await cut.ask('GET', PODS);
     assert.equal(response.status, 200);
     const [warning] = (response.headers['warning'] ?? []) as string[];
-    assert.match(warning ?? '', /^299 - ".*cannot reach a quorum.*42s old \[stale-read\]"$/);
+    assert.match(warning ?? '', /^299 - "\[stale-read\] .*cannot reach a quorum.*42s old"$/);
     const local = await cut.ask('GET', `${PODS}?resourceVersion=0`);
     assert.equal(local.headers['warning'], undefined);
   });

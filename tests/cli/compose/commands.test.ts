@@ -61,6 +61,18 @@ volumes: { data: {} }
     assert.deepEqual([readinessGates?.length, restartPolicy], [1, 'Never']);
   });
 
+  it("can open the service's private files and devices", () => {
+    const [own] = translate(`
+services:
+  web: { image: 'web:1', user: '1000', devices: [/dev/fuse], x-skein: { machine: m1 }, configs: [{ source: key, mode: 0400 }] }
+configs: { key: { content: text } }
+`).services;
+    assert.deepEqual(Object.keys(oneOffPod(own!, plain).metadata.annotations ?? {}).toSorted(), [
+      'skein.dev/file-owners',
+      'skein.dev/host-devices',
+    ]);
+  });
+
   it('passes the words of its command on as text', () => {
     const { args } = specOf({ command: ['echo', '$(A)'] }).containers[0]!;
     assert.deepEqual(args, ['echo', '$$(A)']);

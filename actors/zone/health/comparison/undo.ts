@@ -157,7 +157,9 @@ export function undoRemedy(
   }
   if (action === 'created') {
     const text = `Delete ${kind} ${name} again`;
-    if (NOT_DELETED.includes(kind)) return undefined;
+    // A project's policy is its isolation.
+    if (NOT_DELETED.includes(kind) || (kind === 'NetworkPolicy' && project !== undefined))
+      return undefined;
     return resource === undefined
       ? deleteRemedy(text, `Delete ${kind}`, subject)
       : runRemedy(text, namespace, 'delete', targetOf(subject));

@@ -13,6 +13,7 @@ import { publishedPorts } from '../../../../actors/node/health/published-ports.t
 import { openAccessFindings } from '../../../../actors/resources/health/open-access.ts';
 import { createMemoryStore } from '../memory-store.ts';
 import type { Stored } from '../../../../actors/kinds/kinds.ts';
+import { firewallClosure } from '../../../../actors/zone/health/firewall-closure.ts';
 
 const UFW = `-P INPUT DROP
 -N ufw-before-input
@@ -64,6 +65,29 @@ describe('a firewall that denies by default', () => {
     const { warnings, accesses } = siteWith(5432);
     assert.match(warnings.join(), /firewall of m1 denies .*: ufw allow 5432\/tcp$/);
     assert.deepEqual(accesses, [['m1', 'closed']]);
+  });
+
+  it('is what `skein why` names for a URL that all its machines close', () => {
+    const annotations = {
+      [FIREWALL_ANNOTATION]: summarizeFirewall(firewallChains({ iptables: UFW }))!,
+    };
+    const status = { addresses: [{ type: 'InternalIP', address: '192.0.2.1' }] };
+    const view = viewOf([
+      {
+        kind: 'Node',
+        object: asStored<Stored<'Node'>>({
+          metadata: { name: 'm1', uid: 'm1', annotations },
+          status,
+        }),
+      },
+      { kind: 'Node', object: { metadata: { name: 'm2' } } },
+    ]);
+    assert.match(
+      JSON.stringify(firewallClosure(view, '192.0.2.1', 8080)),
+      /outage.*ufw allow 8080\/tcp/,
+    );
+    assert.equal(firewallClosure(view, '192.0.2.1', 8005), undefined);
+    assert.equal(firewallClosure(view, 'shop.test', 8080), undefined);
   });
 
   it('leaves a port with a rule open, or open to the clients of that rule', () => {

@@ -171,7 +171,7 @@ describe('a Compose project on simulated machines', () => {
         `patch deploy web -p ${JSON.stringify({ spec: { template: { spec: { containers } } } })}`,
       );
       assert.deepEqual((await skein('deploy')).match(/\w+ keeps settings .*/g), [
-        'web keeps settings that were added in the cluster, and that the file does not have: workingDir, variable TRACE. To remove them: skein edit -n shop deployment/web [service-state]',
+        'web keeps settings that were added in the cluster, and that the file does not have: workingDir, variable TRACE. To remove them: skein edit -n shop deployment/web',
       ]);
     }));
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { runOnSite, type Site } from './site.ts';
 
-const WARNING = /Warning: the trash (will|may) not keep/;
+const WARNING = /Warning: \[no-trash\] the trash (will|may) not keep/;
 const WITHOUT_VOLUME = JSON.stringify({
   name: 'shop',
   services: { web: { image: 'registry.test/db:1', restart: 'always' } },

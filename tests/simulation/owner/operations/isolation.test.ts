@@ -8,8 +8,6 @@ const SERVICE = { image: 'registry.test/db:1', restart: 'always', expose: [5432]
 const SHARED = { networks: { shared: { external: true } } };
 
 function projectsOf({ skein, write }: Site) {
-  const podOf = (project: string): Promise<string> =>
-    skein(`get pods -n ${project} -o jsonpath={.items[0].metadata.name}`);
   return {
     define: (name: string, top: object = {}, keys: object = {}): string => {
       write(
@@ -18,10 +16,8 @@ function projectsOf({ skein, write }: Site) {
       );
       return `deploy -f ${name}.yaml`;
     },
-    verdict: async (from: string, to: string): Promise<string> =>
-      skein(
-        `why pod/${(await podOf(to)).trim()} -n ${to} --from ${from}/${(await podOf(from)).trim()}`,
-      ),
+    verdict: (from: string, to: string): Promise<string> =>
+      skein(`why app -n ${to} --from ${from}/app`),
   };
 }
 

@@ -47,6 +47,44 @@ describe('access to the machines', () => {
       assert.match(await skein(allow!), /user:ben cannot write in namespace shop/);
       await skein('apply -f agent.json');
       await skein('rollout status deployment/agent');
+
+      await skein(allow!.replace('=privileged', '=baseline'));
+      const creation = 'create configmap script --from-literal run=id';
+      assert.match((await ben.run('aws', creation)).output, /still controls its machine/);
+      await skein('delete deployment agent');
+      await site.world.sleep(45);
+      assert.ok(await ben.skein('aws', creation));
+    }));
+
+  it('goes to no workload that an editor has left in the namespace', () =>
+    runOnSite({ aws: 1 }, async (site) => {
+      const { skein, skeinFails, write } = site;
+      const label = 'label namespace shop --overwrite pod-security.kubernetes.io/enforce';
+      await skein('create namespace shop');
+      await skein(`${label}=baseline`);
+      await skein('user invite ben --role edit -n shop');
+      const ben = laptopOf(site, 'user:ben', 'edit:shop');
+      for (const workload of WORKLOADS) {
+        write('agent.json', workload);
+        assert.equal((await ben.run('aws', 'apply -f agent.json')).isDone, false, workload);
+      }
+      // An earlier release has accepted this from anybody.
+      write('agent.json', AGENT);
+      await skein('apply -f agent.json');
+      await skein('create rolebinding robot --clusterrole edit --serviceaccount shop:robot');
+      await skein('create serviceaccount robot');
+      write('robot.json', manifest('v1', 'Pod', { serviceAccountName: 'robot', containers }));
+      assert.ok(await ben.skein('aws', 'apply -f robot.json'));
+      const removal = 'delete -n shop deployment/agent pod/agent';
+      assert.ok((await skeinFails(`${label}=privileged`)).includes(`skein ${removal}\n`));
+      await skein(removal);
+      await site.world.sleep(5);
+      await skein(remediesIn(await skein(`${label}=privileged`))[0]!);
+
+      const trusted = (): Promise<string> => skein('get namespace shop -o json');
+      assert.match(await trusted(), /user:ben/);
+      await skein('user remove ben');
+      assert.doesNotMatch(await trusted(), /user:ben/);
     }));
 
   it('needs consent for each writer of a privileged namespace, however the role was granted', () =>

@@ -195,7 +195,7 @@ describe('a maintenance', () => {
       const node = await deployed(site);
       assert.match(
         await site.skein(`drain ${node}`),
-        /Warning: no other machine can run pod shop\/web-/,
+        /Warning: \S+ no other machine can run pod shop\/web-/,
       );
     }));
 
