@@ -97,7 +97,8 @@ describe('a bind mount', () => {
     );
     assert.deepEqual(
       app.warnings.map(
-        (text) => /^compose.yaml:1: .* mounts \.\/(\w+), which becomes a volume/.exec(text)?.[1],
+        (text) =>
+          /^\S+ compose.yaml:1: .* mounts \.\/(\w+), which becomes a volume/.exec(text)?.[1],
       ),
       names,
     );

@@ -134,8 +134,11 @@ describe('reading a Compose project', () => {
       'docker-compose.yml': '',
     });
     assert.deepEqual(placesOf(warnings).sort(), [
-      ...[4, 5, 6, 7].map((line) => `compose.yaml:${line}`),
-      'docker-compose.yml:1',
+      '[command-cut] compose.yaml:6',
+      '[file-ignored] docker-compose.yml:1',
+      '[no-effect] compose.yaml:5',
+      '[obsolete-key] compose.yaml:7',
+      '[variable-unset] compose.yaml:4',
     ]);
   });
 

@@ -155,7 +155,7 @@ describe('the translation of a Compose project', () => {
     ]);
     assert.match(
       app.warnings.join(),
-      /^compose.yaml:4: services.web.ports\[1\] is bound to 127.0.0.1/,
+      /^\[not-published\] compose.yaml:4: services.web.ports\[1\] is bound to 127.0.0.1/,
     );
   });
 
@@ -232,7 +232,7 @@ describe('the translation of a Compose project', () => {
     it(`reports ${keys.replace('\n', ', ')} with its line`, () => {
       const app = translate(web(keys), { large: { type: 'too-large' } });
       assert.deepEqual([...app.warnings, ...app.errors], [app[level][0]]);
-      assert.match(app[level][0]!, /^compose.yaml:4: services.web/);
+      assert.match(app[level][0]!, /^(\[[a-z-]+\] )?compose.yaml:4: services.web/);
       assert.match(app[level][0]!, message);
     });
   }
