@@ -61,7 +61,7 @@ describe('host firewalls', function () {
       async () =>
         (
           await ufw.tryRun(
-            'curl -fsS -m 2 $(skein get service db -o jsonpath={.spec.clusterIP}):5432',
+            'timeout 2 bash -c ": </dev/tcp/$(skein get service db -o jsonpath={.spec.clusterIP})/5432"',
           )
         ).code,
       (code) => code === 0,
