@@ -15,6 +15,8 @@ export interface Application {
   readonly tasks?: readonly string[];
   /** A service in the host's network, and the port of `localhost` to which its configuration sends requests. */
   readonly usesLoopback?: readonly [service: string, port: number];
+  /** The refusals of its first deployments, each with the commands that do what it says. */
+  readonly steps?: readonly (readonly [refusal: RegExp, script: string])[];
   /** The application does not work, and its check ends with this error. */
   readonly failure?: RegExp;
 }
@@ -29,6 +31,18 @@ const override = (service: string, keys: object): string =>
 const behindProxy = (service: string, host: string): string =>
   override(service, { 'x-skein': { host } });
 
+type Step = NonNullable<Application['steps']>[number];
+
+const clientAddress = (service: string): Step => [
+  /x-skein: \{ client_address: true \}/,
+  `sed -i '0,/^  ${service}:$/s//&\\n    x-skein: { client_address: true }/' compose.yaml`,
+];
+
+function privileged(namespace: string): Step {
+  const label = `skein label namespace ${namespace} --overwrite pod-security.kubernetes.io/enforce=privileged`;
+  return [new RegExp(RegExp.escape(label)), label];
+}
+
 const WEB_PORTS: readonly Application[] = [
   { name: 'miniflux', entrance: ['miniflux', 80] },
   { name: 'firefly', setUp: 'mv database.env .db.env', entrance: ['app', 80] },
@@ -40,7 +54,11 @@ const WEB_PORTS: readonly Application[] = [
     },
     entrance: ['caddy', 443],
   },
-  { name: 'pihole', entrance: ['pihole', 80] },
+  {
+    name: 'pihole',
+    steps: [clientAddress('pihole'), privileged('pihole')],
+    entrance: ['pihole', 80],
+  },
   {
     name: 'zulip',
     files: {
@@ -54,6 +72,7 @@ const WEB_PORTS: readonly Application[] = [
         ),
       }),
     },
+    steps: [clientAddress('zulip')],
     entrance: ['zulip', 443],
   },
   {
@@ -78,6 +97,10 @@ const WEB_PORTS: readonly Application[] = [
     name: 'searxng',
     files: { Caddyfile: CONFIGURATION, 'searxng/settings.yml': CONFIGURATION },
     entrance: ['caddy', 443],
+    steps: [
+      [/isolate: false/, `printf '\\nx-skein: { isolate: false }\\n' >> docker-compose.yaml`],
+      privileged('searxng'),
+    ],
     usesLoopback: ['caddy', 8080],
     // Caddy cannot listen on 0.0.0.0:443 in the host's network, because the peer has that port on a loopback address.
     // On a busy machine it runs for long enough that `up` succeeds, and a later check of Caddy fails.

@@ -265,6 +265,10 @@ export function createChecker(site: Site, publish: Publish): CheckApplication {
   return async (application) => {
     const project = await prepare(application);
     try {
+      for (const [refusal, script] of application.steps ?? []) {
+        assert.match(await project.run('! compose up -d 2>&1'), refusal);
+        await project.run(script);
+      }
       await checkDeployment(project, await project.run('compose up -d'));
     } catch (error) {
       // The next application may need the ports.
