@@ -129,6 +129,6 @@ describe('host firewalls', function () {
     const ports = await firewalld.run(
       'firewall-cmd --zone=public --list-ports; firewall-cmd --zone=public --permanent --list-ports',
     );
-    assert.equal(ports, '80/tcp\n80/tcp\n');
+    assert.equal(ports, '80/tcp 5432/tcp 30432/tcp\n80/tcp 5432/tcp\n');
   });
 });

@@ -64,6 +64,9 @@ describe('three machines of 0.5.0 with a Compose project, a backup schedule and 
   async function expectUndisturbed(skein: string, version: string): Promise<void> {
     const peers = await run(`${skein} upgrade`);
     assert.equal(peers.match(new RegExp(`alive +${version}`, 'g'))?.length, 3, peers);
+    // The releases differ in the project's isolation, which restarts nothing.
+    await run(`${skein} deploy`);
+    assert.match(await run(`${skein} deploy`), /^no changes$/m);
     assert.deepEqual(
       [
         await containers(skein),
@@ -72,7 +75,6 @@ describe('three machines of 0.5.0 with a Compose project, a backup schedule and 
       started,
     );
     assert.match(await run(`${skein} backup schedule`), /\/var\/backups\/skein/);
-    assert.match(await run(`${skein} deploy`), /^no changes$/m);
   }
 
   before(async () => {

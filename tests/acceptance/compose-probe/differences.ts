@@ -225,7 +225,7 @@ export const DIFFERENCES: readonly ListedDifference[] = [
     docker,
     skein,
     appliesTo: isSecretOrConfig,
-    listed: 'A secret or config is a read-only mount with the mode 444',
+    listed: 'A secret or config is a read-only mount in memory, with the mode 444',
   })),
   {
     key: 'network interfaces',

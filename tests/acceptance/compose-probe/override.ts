@@ -136,6 +136,13 @@ const replaced = (key: string, value: unknown): string =>
   `${key}: !override ${JSON.stringify(value)}`;
 const dropped = (key: string): string => `${key}: !reset null`;
 
+/** Skein publishes some ports only if the file says so, and Docker all. */
+function publishingLines({ ports = [] }: ComposeService): readonly string[] {
+  if (ports.length === 0) return [];
+  const isRelay = ports.some(({ target }) => [25, 53].includes(target));
+  return [`x-skein: { public: true${isRelay ? ', client_address: false' : ''} }`];
+}
+
 function serviceLines(
   { model, directory, tasks, images }: ProbePlan,
   key: string,
@@ -182,6 +189,7 @@ function serviceLines(
     ...(service['ulimits'] ? [replaced('ulimits', loweredLimits(service['ulimits']))] : []),
     ...(isChecked ? [replaced('healthcheck', healthcheck)] : []),
     ...(mounts === undefined ? [] : [replaced('volumes', mounts)]),
+    ...publishingLines(service),
   ];
 }
 
@@ -198,7 +206,9 @@ export function overrideText(plan: ProbePlan): string {
     file === undefined || confinedPath(file, directory) === file
       ? []
       : [`file: ${JSON.stringify(confinedPath(file, directory))}`];
+  const usesHost = Object.values(model.services).some((one) => one.network_mode === 'host');
   return [
+    usesHost ? 'x-skein: { isolate: true }\n' : '',
     section(
       'services',
       Object.keys(model.services).map((key) => [key, serviceLines(plan, key)]),

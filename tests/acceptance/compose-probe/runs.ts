@@ -164,7 +164,12 @@ async function runUnder(
       `cd ${directoryOf(name)}; timeout ${UP_TIMEOUT_S} ${PROGRAMS[engine]} ${flags} ${words}`,
     );
   try {
-    const up = await compose('up -d');
+    let up = await compose('up -d');
+    const [permission] = /skein label namespace .*=privileged/.exec(up.output) ?? [];
+    if (permission !== undefined) {
+      await machine.run(permission);
+      up = await compose('up -d');
+    }
     if (up.code !== 0) return { up, log: '', machineAddress };
     const omitted = omittedServices(up.output);
     const expected = Object.entries(model.services)
