@@ -98,7 +98,10 @@ const WEB_PORTS: readonly Application[] = [
     files: { Caddyfile: CONFIGURATION, 'searxng/settings.yml': CONFIGURATION },
     entrance: ['caddy', 443],
     steps: [
-      [/isolate: false/, `printf '\\nx-skein: { isolate: false }\\n' >> docker-compose.yaml`],
+      [
+        /isolate: true.*or open the project with `false`/,
+        `printf '\\nx-skein: { isolate: false }\\n' >> docker-compose.yaml`,
+      ],
       privileged('searxng'),
     ],
     usesLoopback: ['caddy', 8080],
