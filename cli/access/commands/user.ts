@@ -163,12 +163,12 @@ export const userRemoveCommand: Command = {
       terminal.out(
         `user ${name} removed${hasRoles === true ? ` from namespace ${namespace}` : ''}\n`,
       );
-      await withdrawTrust(client, name, namespace);
       const removeIn = async (zone: string): Promise<void> => {
         await revoke({ client: await inZone(zone), terminal }, 'users', name);
         terminal.out(`user ${name} removed in zone ${zone}\n`);
       };
       const outcomes = await Promise.allSettled(sharedZones.map(removeIn));
+      await withdrawTrust(client, name, namespace);
       const remaining = sharedZones.filter(
         (_zone, index) => outcomes[index]!.status === 'rejected',
       );
