@@ -181,10 +181,12 @@ describe('three zones of 0.5.0 with a protected shop, a backup schedule and a lo
     await untilBackup('skein backup schedule --zone london');
     await work(`skein backup verify -n shop ${HAS_ORDERS}`);
     assert.ok((await run(`skein restore ${BUCKET} --list`)).includes(earlier));
-    // The token that `install` of 0.5.0 has printed admits 10,000 machines.
-    const [revocation] =
-      /skein token revoke \w+/.exec((await site().onLaptop('skein doctor')).output) ?? [];
-    if (revocation !== undefined) await run(revocation);
+    // 0.5.0 has left a token for 10,000 machines in each zone, and the metadata addresses open.
+    for (const zone of ZONES) {
+      const { output } = await site().onLaptop(`skein doctor --zone ${zone}`);
+      for (const remedy of output.match(/skein (token revoke \w+|annotate .*access=deny)/g) ?? [])
+        await run(`${remedy} --zone ${zone}`);
+    }
     // No authority issues certificates for the shop's host.
     await eventually(
       async () => (await site().onLaptop('skein doctor --zone all')).output,

@@ -141,10 +141,9 @@ export function createAuthorization(
   const refuseForMachines = (user: User, asked: Attributes): Decision | undefined => {
     if (asked.type !== 'resource' || !isGuardedWrite(asked.verb, asked.resource, asked.subresource))
       return undefined;
+    if (!guardsMachines() || byRoles(index, user, EVERYTHING).allowed) return undefined;
     const reason = machines.refuseWriter(user, asked.namespace);
-    if (reason === undefined || !guardsMachines() || byRoles(index, user, EVERYTHING).allowed)
-      return undefined;
-    return { allowed: false, reason };
+    return reason === undefined ? undefined : { allowed: false, reason };
   };
   const authorize: Authorizer = (user, asked) => {
     const isHealth = asked.type === 'path' && asked.verb === 'get' && HEALTH.test(asked.path);
