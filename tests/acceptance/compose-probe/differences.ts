@@ -199,7 +199,7 @@ export const DIFFERENCES: readonly ListedDifference[] = [
       [/^mount .*\/empty$/, ABSENT, 'disk ro'],
       [/^file /, /^regular (empty )?file \d+:\d+ 664$/, /^regular (empty )?file 0:0 644$/],
       [/^file /, /^(regular file|directory) \d+:\d+ 775$/, /^(regular file|directory) 0:0 755$/],
-      // A folder with a key or a `.env` file is in memory.
+      // The copy is in memory.
       [/^mount /, 'disk ro', 'tmpfs ro'],
       [/^size /, ABSENT, /^\d+$/],
     ] as const
@@ -207,10 +207,9 @@ export const DIFFERENCES: readonly ListedDifference[] = [
   {
     key: /^file /,
     docker: /^regular file \d+:\d+ 6[04]0$/,
-    skein: 'regular file 0:0 644',
+    skein: /^regular file \d+:0 600$/,
     appliesTo: isInBind,
-    listed: UPLOAD,
-    warning: /has the private file /,
+    listed: "With a private file, the container's user does",
   },
   ...(
     [
