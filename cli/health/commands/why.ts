@@ -214,7 +214,7 @@ export const whyCommand: Command = {
     'all-namespaces': { short: 'A', help: 'without an object: all namespaces (default)' },
     from: {
       value: 'POD',
-      help: 'check network policies for this client: [NAMESPACE/]POD or workload, an address, or `ingress`',
+      help: 'check network policies for this client: [NAMESPACE/]NAME, an address, or `ingress`',
     },
     port: { value: 'PORT', help: 'with --from, the port of the pod, such as 80 or 53/UDP' },
     output: { short: 'o', value: 'FORMAT', help: 'json or yaml' },

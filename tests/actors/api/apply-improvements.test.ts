@@ -212,7 +212,7 @@ describe('applying a manifest', () => {
     const applied = await apply({ ...secret({ current: '1' }), data: { moved: 'Mw==' } });
     assert.match(
       warningOf(applied),
-      /^299 - "the key retired is no longer[^,]*, but the Secret keeps[^,]*$/,
+      /^299 - "\[key-kept\] the key retired is no longer[^,]*, but the Secret keeps[^,]*$/,
     );
     const byKubectl = (stringData: JsonObject): Promise<ApiResponse> =>
       patch(secret({}), {

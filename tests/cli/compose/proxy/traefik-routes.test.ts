@@ -160,7 +160,7 @@ describe("Traefik's labels", () => {
       const isLimited =
         Object.values(answers).includes('refused') || name === 'a private entry point';
       assert.equal(
-        /^compose.yaml:\d+: .* not served/m.test(app.warnings.join('\n')),
+        /^\[not-served\] compose.yaml:\d+: .* not served/m.test(app.warnings.join('\n')),
         isLimited,
         app.warnings.join('\n'),
       );
