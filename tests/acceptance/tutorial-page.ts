@@ -33,12 +33,12 @@ export const stepsOf = (page: string): readonly TutorialStep[] =>
     ([, block, action]) => (block === undefined ? [{ action: action! }] : commandsIn(block)),
   );
 
-/** Columns are as wide as their values, and ages and durations differ from run to run. */
+/** Columns are as wide as their values, and ages and durations differ from run to run. A token may contain `-5s-`. */
 const normalised = (line: string): string =>
   line
     .trim()
     .replace(/\s+/g, ' ')
-    .replace(/\b(\d+[smhd])+\b|\b\d+(\.\d+)? m?s\b/g, 'DURATION');
+    .replace(/(?<!-)\b(\d+[smhd])+\b(?!-)|\b\d+(\.\d+)? m?s\b/g, 'DURATION');
 
 const patternOf = (line: string): RegExp => {
   const literal = normalised(line).replace(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
