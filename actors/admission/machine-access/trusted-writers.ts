@@ -26,7 +26,16 @@ export interface RoleSource {
 }
 
 const READS: readonly string[] = ['get', 'list', 'watch'];
-const HARMLESS_RESOURCES: readonly string[] = ['events', 'leases', 'localsubjectaccessreviews'];
+const HARMLESS_RESOURCES: readonly string[] = [
+  'events',
+  'leases',
+  'localsubjectaccessreviews',
+  'selfsubjectaccessreviews',
+  'selfsubjectreviews',
+  'selfsubjectrulesreviews',
+  'subjectaccessreviews',
+  'tokenreviews',
+];
 const HARMLESS_SUBRESOURCES: readonly string[] = ['status', 'scale', 'eviction', 'binding'];
 
 /** Whether such a request could change what the pods of a namespace do. */

@@ -1,12 +1,11 @@
 // Checks a write that makes a namespace privileged, while others than cluster administrators may write there.
 
 import { enforcedLevel } from '../../admission/machine-access/default-level.ts';
-import { plantedWorkloads } from '../../admission/machine-access/planted-workloads.ts';
 import {
-  namespaceOfAccount,
-  trustCommand,
-  writersOf,
-} from '../../admission/machine-access/trusted-writers.ts';
+  outsidersAmong,
+  plantedWorkloads,
+} from '../../admission/machine-access/planted-workloads.ts';
+import { trustCommand, writersOf } from '../../admission/machine-access/trusted-writers.ts';
 import type { KubernetesObject } from '../../kinds/kinds.ts';
 import { grantedTo } from '../../objects/access/namespace-grants.ts';
 import { addWarnings, namesOf, type Exchange } from '../exchange.ts';
@@ -23,16 +22,19 @@ export function checkRaisedNamespace(
   if (enforcedLevel(old) === 'privileged') return;
   const { view } = gateway.objects;
   const name = next.metadata!.name!;
-  const bindings = [...view.list('ClusterRoleBinding'), ...view.list('RoleBinding', name)];
   const trusted = grantedTo(next, 'trusted-writers');
-  const writers = writersOf(
-    name,
-    { bindings, rulesOf: authorization.roleRules },
-    gateway.store.view,
-  ).filter((writer) => !trusted.includes(writer));
+  const writersIn = (namespace: string): readonly string[] => {
+    const local = namespace === '' ? [] : view.list('RoleBinding', namespace);
+    const bindings = [...view.list('ClusterRoleBinding'), ...local];
+    return writersOf(
+      namespace,
+      { bindings, rulesOf: authorization.roleRules },
+      gateway.store.view,
+    ).filter((writer) => !trusted.includes(writer));
+  };
+  const writers = writersIn(name);
   if (writers.length === 0) return;
-  // The accounts of a chart are the administrator's own, unless somebody else could use them.
-  const outsiders = writers.filter((writer) => namespaceOfAccount(writer) !== name);
+  const outsiders = outsidersAmong(view, name, writersIn);
   const planted = outsiders.length === 0 ? [] : plantedWorkloads(view, name, writers);
   if (planted.length > 0)
     throw forbidden(

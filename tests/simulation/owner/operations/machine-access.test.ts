@@ -87,6 +87,32 @@ describe('access to the machines', () => {
       assert.doesNotMatch(await trusted(), /user:ben/);
     }));
 
+  it("is one command for a half-installed chart beside the administrator's operator", () =>
+    runOnSite({ aws: 1 }, async (site) => {
+      const { skein, skeinFails, write } = site;
+      const raise = (namespace: string): string =>
+        `label namespace ${namespace} pod-security.kubernetes.io/enforce=privileged`;
+      write('robot.json', manifest('v1', 'Pod', { serviceAccountName: 'robot', containers }));
+      for (const namespace of ['operator', 'first', 'second']) {
+        await skein(`create namespace ${namespace}`);
+        await skein(`create serviceaccount robot -n ${namespace}`);
+        await skein(
+          `create rolebinding robot --clusterrole edit --serviceaccount ${namespace}:robot -n ${namespace}`,
+        );
+        await skein(`apply -f robot.json -n ${namespace}`);
+      }
+      await skein(
+        'create clusterrolebinding operator --clusterrole edit --serviceaccount operator:robot',
+      );
+      await skein(
+        'create clusterrolebinding reviewer --clusterrole system:auth-delegator --serviceaccount other:metrics',
+      );
+      assert.doesNotMatch(await skein(raise('first')), /other:metrics/);
+
+      await skein('user invite ben --role edit -n operator');
+      assert.match(await skeinFails(raise('second')), /operator:robot may have written/);
+    }));
+
   it('needs consent for each writer of a privileged namespace, however the role was granted', () =>
     runOnSite({ aws: 1 }, async (site) => {
       const { skein, skeinFails, write } = site;
