@@ -98,8 +98,10 @@ async function startHelper(
   const remedy = `For a new container, use \`skein compose run -u ${user}\`.`;
   await client.json({ method: 'PUT', path, body }).catch((error: unknown) => {
     if (!isForbidden(error)) throw error;
+    // A second line has advice for kubectl.
+    const [why] = asFailure(error).message.split('\n');
     throw refused(
-      `The container does not run as root, and you may not add one that does: ${asFailure(error).message}\n${remedy}`,
+      `The container does not run as root, and you may not add one that does: ${why}\n${remedy}`,
     );
   });
   const stateOf = (found: Pod | undefined): object | undefined => {

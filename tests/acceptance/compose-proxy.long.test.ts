@@ -184,7 +184,7 @@ describe('Compose projects side by side', function () {
   it('are isolated in both directions, and reach the outside', async () => {
     const fetch = (service: string, url: string): string =>
       `skein compose exec -T ${service} timeout 3 wget -qO- ${url}`;
-    await inProject('own', fetch('app', 'web.labelled'));
+    await failure('own', fetch('app', 'web.labelled'));
     await failure('own', fetch('app', 'web.tools'));
     await failure('tools', fetch('shell', 'web.labelled'));
     await inProject(
@@ -205,7 +205,9 @@ describe('Compose projects side by side', function () {
     );
   });
 
-  it('run commands as root in a container of another user', async () => {
+  it('run commands as root in a container of another user, after the step in the refusal', async () => {
+    const refusal = await failure('tools', 'skein compose exec -T -u root guest true');
+    await inProject('tools', /skein label namespace .*=privileged/.exec(refusal)![0]);
     const script = `for user in root 9; do skein compose exec -T -u $user guest sh -c 'echo $(id -u) $(cat /tmp/own)'; done`;
     assert.equal(await inProject('tools', script), '0 mine\n9 mine\n');
   });

@@ -95,7 +95,7 @@ const API_REASONS: Readonly<Record<ApiWarningCode, string>> = {
   'locked-out': 'access ends, and a workload that would gain some is an error',
   'not-mirrored': "a quorum of the home zone has the write, and the other zones' mirrors follow",
   'number-rounded':
-    'in a built-in kind it is a bound or a duration, and `apply` refuses it in a custom resource',
+    'in a built-in kind it is a bound or a duration, and in a custom resource the request must ask for it',
   'old-certificate': 'the certificate is valid until an administrator finishes the rotation',
   'other-objects': 'the write is stored as given, and does what it would do in Kubernetes',
   'port-closed': 'a port stays closed',

@@ -103,11 +103,12 @@ function checkJson(exchange: Exchange, text: string, isStrict: boolean, other: O
 }
 
 /** In a built-in kind, such a number is a bound or a duration. In a custom resource, it may identify something. */
-function checkNumbers(exchange: Exchange, text: string, isStrict: boolean): void {
+function checkNumbers(exchange: Exchange, text: string): void {
   const rounded = roundedNumbers(text)
     .slice(0, NAMED_LIMIT)
     .map((number) => `${number} is stored as ${Number(number)}: write it as a string`);
-  if (isStrict && rounded.length > 0 && isCustom(exchange.definition.id))
+  const isAccepted = exchange.request.query.get('fieldValidation') === 'Warn';
+  if (!isAccepted && rounded.length > 0 && isCustom(exchange.definition.id))
     throw badRequest(`${rounded.join(', ')}, or accept that with kubectl's --validate=warn`);
   addWarnings(exchange, 'number-rounded', rounded);
 }
@@ -120,7 +121,7 @@ export function checkDuplicateFields(exchange: Exchange, other?: string): void {
   if (validation === 'Ignore' || mediaTypeOf(type) === PROTOBUF_TYPE) return;
   const text = textOf(request.body);
   const isStrict = validation === 'Strict';
-  checkNumbers(exchange, text, isStrict);
+  checkNumbers(exchange, text);
   if (route.verb !== 'patch')
     (isYaml(type) ? checkYaml : checkJson)(exchange, text, isStrict, other);
   else (isApplyPatch(request) ? checkYaml : checkPatch)(exchange, text, isStrict, other);

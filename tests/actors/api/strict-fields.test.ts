@@ -212,7 +212,7 @@ describe('fields that are given twice', () => {
     assert.doesNotMatch(told, /9007199254740995/);
   });
 
-  it('refuses to round a number of a custom resource under strict validation', async () => {
+  it('refuses to round a number of a custom resource, unless the request asks for a warning', async () => {
     const { ask } = await createDefiningFixture({ ...GEESE });
     const goose = Buffer.from(
       '{"apiVersion":"birds.example.com/v1","kind":"Goose","metadata":{"name":"a"},"spec":{"id":9007199254740993}}',
@@ -221,6 +221,7 @@ describe('fields that are given twice', () => {
     const refused = await ask('POST', `${geese}=Strict`, goose);
     assert.equal(refused.status, 400);
     assert.match(JSON.stringify(refused), /9007199254740993 is stored as/);
+    assert.equal((await ask('POST', geese.replace('&fieldValidation', ''), goose)).status, 400);
     assert.equal((await ask('POST', `${geese}=Warn`, goose)).status, 201);
   });
 
