@@ -119,7 +119,14 @@ export { imagePrefixOf, namespaceOfImage } from './kinds/values/namespace-image.
 export { PLACEMENT_FIELDS, type PlacementSpec } from './kinds/skein/placement-fields.ts';
 export { closestTo } from './values/spelling.ts';
 export { parseImageReference } from './kinds/values/image-reference.ts';
-export { AT_START, isPodCompleted, MAY_COMPLETE } from './kinds/pod/pod-completion.ts';
+export {
+  hasEndedUnexpectedly,
+  isPodCompleted,
+  MAY_COMPLETE,
+  UNEXPECTEDLY,
+} from './kinds/pod/pod-completion.ts';
+export { READY_ON_RESPONSE } from './kinds/pod/first-response.ts';
+export { STOP_SIGNAL, ULIMIT_NAMES, ULIMITS, UMASK } from './kinds/pod/process-settings.ts';
 export { parseCronSchedule } from './kinds/batch/cron-schedule.ts';
 export type { HoldReport, ResponseReport } from './resources/ingress/request-reports.ts';
 export {
@@ -127,10 +134,13 @@ export {
   HOLD_SECONDS_LIMIT,
   isValidAlias,
   RESTART_WITH,
+  STOPS_BEFORE,
+  LEADS_TO_INGRESS,
 } from './kinds/core/service-annotations.ts';
 export {
   COMPOSE_PROJECT_LABEL,
   COMPOSE_REVISION_LABEL,
+  COMPOSE_SERVICE_LABEL,
   writtenVolumes,
 } from './kinds/pod/compose-pod.ts';
 export type { ServedResource } from './api/discovery/catalog.ts';
@@ -258,3 +268,5 @@ export { shellWord } from './kinds/pod/concealed-command.ts';
 export { grantedTo, keyInEffect } from './objects/access/namespace-grants.ts';
 export { FILE_OWNERS } from './kinds/pod/file-owners.ts';
 export { SHARED_NETWORKS } from './kinds/core/service-annotations.ts';
+export { stoppingText } from './objects/maintenance/stopping-sites.ts';
+export type { StoppingSite } from './objects/maintenance/maintenance-record.ts';

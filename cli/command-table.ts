@@ -106,6 +106,7 @@ import {
 } from './storage/commands/volumes-trash.ts';
 import { volumesMoveCommand } from './storage/commands/volumes-move.ts';
 import { zonesLostCommand } from './zones/commands/zones-lost.ts';
+import { composeEnvCommand } from './compose/commands/compose-env.ts';
 
 export const commandGroups: CommandGroups = [
   [
@@ -120,6 +121,7 @@ export const commandGroups: CommandGroups = [
       ...composeLifecycleCommands,
       ...composeVersionCommands,
       composeConfigCommand,
+      composeEnvCommand,
       ...credentialCommands,
     ],
   ],

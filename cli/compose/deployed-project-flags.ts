@@ -5,15 +5,11 @@ import { refused } from '../shell/failure.ts';
 import { serviceNameOf } from './deploy/plan.ts';
 import type { ProjectObjects } from './deploy/project-objects.ts';
 import { readVersions } from './deploy/versions.ts';
-import { connectProject, environmentOf, givenProjectName, projectOf } from './project-flags.ts';
-import type { ComposeProject, ComposeService } from './project.ts';
+import { connectProject, environmentOf, givenProjectName } from './project-flags.ts';
+import type { ComposeService } from './project.ts';
 import { NoComposeFile } from './read/discovery.ts';
 import { objectName } from './translate/names.ts';
-
-export interface ConnectedProject {
-  readonly project: ComposeProject;
-  readonly objects: ProjectObjects;
-}
+import { connectWithVariables, type ConnectedProject } from './variables/variable-flags.ts';
 
 /** By their keys, and with nothing but `depends_on`. A service that no version has recorded has its object's name. */
 async function deployedServices(
@@ -81,9 +77,11 @@ export async function connectDeployedProject(
   invocation: Invocation,
   services: readonly string[] = invocation.args.positionals,
 ): Promise<ConnectedProject> {
-  let project: ComposeProject;
   try {
-    project = projectOf(invocation, services, { ignoresServiceFiles: true });
+    return await connectWithVariables(invocation, services, {
+      ignoresServiceFiles: true,
+      prefersLocal: true,
+    });
   } catch (error) {
     const name = givenProjectName(invocation);
     // Without an environment's files, the command would act on the current cluster, which may be another one.
@@ -95,5 +93,4 @@ export async function connectDeployedProject(
       throw error;
     return projectInCluster(invocation, name, services);
   }
-  return { project, objects: await connectProject(invocation, project.model) };
 }

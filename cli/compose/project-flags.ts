@@ -9,7 +9,12 @@ import { readOptionalFile } from './deploy/local-files.ts';
 import type { Session } from '../client/session.ts';
 import { openProject, type ProjectObjects } from './deploy/project-objects.ts';
 import type { ComposeModel, ComposeProject } from './project.ts';
-import { readProject, type ProjectRequest } from './read/read-project.ts';
+import {
+  readProject,
+  type ProjectRequest,
+  readProjectHead,
+  type ProjectHead,
+} from './read/read-project.ts';
 import { EXTENSION, extensionOf } from './translate/extension.ts';
 import { withoutDockerClients } from './translate/proxy/docker-clients.ts';
 import { existingName } from './translate/names.ts';
@@ -58,7 +63,10 @@ export function environmentOf({ args, terminal }: Invocation): string | undefine
   );
 }
 
-type ReadOptions = Pick<ProjectRequest, 'ignoresServiceFiles' | 'resolvesIncludedSecrets'>;
+export type ReadOptions = Pick<
+  ProjectRequest,
+  'ignoresServiceFiles' | 'isForCluster' | 'storedVariables'
+>;
 
 /** The project's name, if the user has given one that needs no file. */
 export const givenProjectName = ({ args, terminal }: Invocation): string | undefined =>
@@ -71,7 +79,7 @@ export function projectOf(
   options: ReadOptions = {},
 ): ComposeProject {
   const project = withoutDockerClients(
-    writtenProjectOf(invocation, services, { ...options, resolvesIncludedSecrets: true }),
+    writtenProjectOf(invocation, services, { ...options, isForCluster: true }),
   );
   const absent = services.find((key) => !Object.hasOwn(project.model.services, key));
   if (absent !== undefined)
@@ -85,6 +93,19 @@ export function writtenProjectOf(
   services: readonly string[] = invocation.args.positionals,
   options: ReadOptions = {},
 ): ComposeProject {
+  return readWith(readProject, invocation, services, options);
+}
+
+/** The project's name and `x-skein` section, which need none of the variables of its services. */
+export const projectHeadOf = (invocation: Invocation): ComposeModel =>
+  readWith(readProjectHead, invocation, [], {}).model;
+
+function readWith<Project extends ProjectHead>(
+  readFiles: (request: ProjectRequest, readFile: typeof readOptionalFile) => Project,
+  invocation: Invocation,
+  services: readonly string[],
+  options: ReadOptions,
+): Project {
   const { args, terminal } = invocation;
   const environmentName = environmentOf(invocation);
   const projectName = args.text('project-name');
@@ -100,19 +121,19 @@ export function writtenProjectOf(
     ...(projectName !== undefined && { projectName }),
     ...(projectDirectory !== undefined && { projectDirectory }),
   };
-  const read = (more?: Partial<ProjectRequest>): ComposeProject =>
-    readProject({ ...request, ...more }, readOptionalFile);
+  const read = (more?: Partial<ProjectRequest>): Project =>
+    readFiles({ ...request, ...more }, readOptionalFile);
   return environmentName === undefined
     ? read()
     : inOwnNamespace(read({ environmentName }), environmentName, read);
 }
 
 /** A namespace that the environment only inherits is that of the plain project, so the environment's name is appended. */
-function inOwnNamespace(
-  project: ComposeProject,
+function inOwnNamespace<Project extends ProjectHead>(
+  project: Project,
   environment: string,
-  readPlain: () => ComposeProject,
-): ComposeProject {
+  readPlain: () => Project,
+): Project {
   const { model } = project;
   const namespaceOf = (one: ComposeModel): string | undefined =>
     extensionOf('project', one, () => undefined).namespace;
@@ -131,9 +152,9 @@ function inOwnNamespace(
 }
 
 /** For a command whose flags name the project: the files, if there are any, may still name its cluster. */
-export function optionalProjectOf(invocation: Invocation): ComposeProject | undefined {
+export function optionalProjectOf(invocation: Invocation): ComposeModel | undefined {
   try {
-    return projectOf(invocation, [], { ignoresServiceFiles: true });
+    return projectHeadOf(invocation);
   } catch (error) {
     // Without an environment's files, the command would act on the current cluster, which may be another one.
     if (environmentOf(invocation) !== undefined) throw error;

@@ -58,6 +58,7 @@ export interface ComposeFileMount extends OtherKeys {
   /** Octal digits. */
   readonly mode?: string;
   readonly uid?: string | number;
+  readonly gid?: string | number;
 }
 
 export interface ComposeHealthcheck extends OtherKeys {
@@ -169,6 +170,9 @@ export interface ComposeService extends OtherKeys {
   readonly shm_size?: Bytes;
   readonly stop_grace_period?: Duration;
   readonly stop_signal?: string;
+  readonly ulimits?: Names<number | { readonly soft?: number; readonly hard?: number }>;
+  /** Octal digits. */
+  readonly umask?: string;
   readonly post_start?: readonly ComposeHook[];
   readonly pre_stop?: readonly ComposeHook[];
   readonly labels?: Names<string>;
@@ -228,6 +232,14 @@ export interface ComposeProject {
   readonly declaredVolumes: Names<string>;
   /** The variables of the shell and of `.env`. */
   readonly environment: Names<string>;
+  /** The project's own env files, by their names `.env` and `.env.ENVIRONMENT`. */
+  readonly envFiles?: {
+    /** What the local files define and the project uses. */
+    readonly local: Names<Names<string>>;
+    readonly paths: Names<string>;
+    /** The values of the cluster with which it was read. */
+    readonly stored: Names<Names<string>>;
+  };
   /** Where a value was written, as `compose.yaml:12`. For a default value, where its closest parent was. */
   readonly locate: (path: KeyPath) => string;
   /** The values of the variables that were substituted on the lines of this value. Any of them may be a secret. */

@@ -1,12 +1,13 @@
 // The flags and arguments with which the `skein compose` commands select services of the project in this folder.
 
-import { connectDeployedProject, type ConnectedProject } from './deployed-project-flags.ts';
+import { connectDeployedProject } from './deployed-project-flags.ts';
 import type { ProjectObjects } from './deploy/project-objects.ts';
-import { connectProject, projectFlags, projectOf } from './project-flags.ts';
+import { projectFlags } from './project-flags.ts';
 import type { ComposeProject } from './project.ts';
 import { inStartOrder } from './translate/translate.ts';
 import type { Command, Invocation } from '../shell/command.ts';
 import type { FlagDefinitions } from '../shell/flags.ts';
+import { connectWithVariables, type ConnectedProject } from './variables/variable-flags.ts';
 
 export const selectionFlags: FlagDefinitions = {
   ...projectFlags,
@@ -41,11 +42,7 @@ const runWith =
     return run({ ...invocation, session: () => Promise.resolve(session), project, objects, keys });
   };
 
-export const inProject = (run: ProjectRun): Command['run'] =>
-  runWith(async (invocation) => {
-    const project = projectOf(invocation);
-    return { project, objects: await connectProject(invocation, project.model) };
-  }, run);
+export const inProject = (run: ProjectRun): Command['run'] => runWith(connectWithVariables, run);
 
 /** For a command that needs only the names and the dependencies of the services. */
 export const inDeployedProject = (run: ProjectRun): Command['run'] =>

@@ -80,7 +80,7 @@ export async function exportNewLayers(
     : undefined;
 }
 
-/** For Docker. Only `manifest.json` is read: it is in the archives of all releases, and has no attestations. */
+/** For Docker and a remote Podman. Only `manifest.json` is read: it is in the archives of all releases, and has no attestations. */
 export async function exportBySave(
   run: RunBuilder,
   name: string,

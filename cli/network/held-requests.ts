@@ -9,6 +9,7 @@ const HOLD_TIMEOUT_MS = 330_000;
 /** After its limit, a pause counts failures until the new pod is ready, which may never happen. */
 const EXPIRED_TIMEOUT_MS = 5_000;
 const REQUEST_TIMEOUT_MS = 10_000;
+const REMEMBER_INTERVAL_MS = 1_000;
 
 const requests = (count: number): string => `${count} request${count === 1 ? '' : 's'}`;
 
@@ -21,8 +22,21 @@ function adviceOf({ metadata: { namespace }, status }: HoldReport): string {
     : `If a service keeps connections to ${backend}, let it restart: set \`depends_on: { ${backend}: { restart: true } }\`, or the annotation ${RESTART_WITH} on its Service.`;
 }
 
+function cutText({ status }: HoldReport): string {
+  // A zone of 0.5.0 does not report them.
+  const { cut = [] } = status as Partial<HoldReport['status']>;
+  const count = cut.reduce((sum, stop) => sum + stop.requests, 0);
+  const stopped = [...new Set(cut.map((stop) => stop.stopped))].join(', ');
+  return count === 0
+    ? ''
+    : `${requests(count)} had not ended when ${stopped} had to stop, and may have been cut off. To allow more time, raise \`stop_grace_period\`, or a pod's terminationGracePeriodSeconds.`;
+}
+
 /** Empty if no request was affected. */
-export function heldRequestsText(report: HoldReport): string {
+export const heldRequestsText = (report: HoldReport): string =>
+  [waitText(report), cutText(report)].filter((text) => text !== '').join(' ');
+
+function waitText(report: HoldReport): string {
   const { waited, longestWaitMs, failed, unanswered, missing } = report.status;
   if (waited + failed === 0) return '';
   const waits =
@@ -42,11 +56,13 @@ export function heldRequestsText(report: HoldReport): string {
 
 /**
  * Call this before the work. The returned function waits until the namespace's holds since then have ended, and
- * describes them; those of all namespaces for an empty name. It never fails, since the work is done.
+ * describes them; those of all namespaces for an empty name. It never fails, since the work is done. Until
+ * `rebooting` aborts, the counts are read all along, because a peer forgets its own when its machine reboots.
  */
 export function watchHeldRequests(
   { client, terminal }: OperationContext,
   namespace: string,
+  rebooting?: AbortSignal,
 ): () => Promise<string> {
   const startMs = client.clock.monotonicMs();
   const read = (): Promise<readonly HoldReport[]> => {
@@ -57,6 +73,18 @@ export function watchHeldRequests(
       .list(options)
       .catch(() => []);
   };
+  const worst = new Map<string, HoldReport>();
+  const remember = (reports: readonly HoldReport[]): void => {
+    for (const report of reports) {
+      const { failed, waited } = worst.get(report.metadata.namespace)?.status ?? report.status;
+      if ((report.status.failed - failed || report.status.waited - waited) >= 0)
+        worst.set(report.metadata.namespace, report);
+    }
+  };
+  if (rebooting !== undefined) {
+    const wait = { until: () => false, intervalMs: REMEMBER_INTERVAL_MS };
+    waitFor(client, rebooting, () => read().then(remember), wait).catch(() => undefined);
+  }
   return async () => {
     const endMs = client.clock.monotonicMs();
     const hasEnded = ({ status }: HoldReport): boolean =>
@@ -66,7 +94,8 @@ export function watchHeldRequests(
       until: (found) => found.every(hasEnded),
       timeoutMs: HOLD_TIMEOUT_MS,
     }).catch(() => []);
-    return reports
+    remember(reports);
+    return [...worst.values()]
       .map((report) => [report.metadata.namespace, heldRequestsText(report)] as const)
       .flatMap(([name, text]) => (text === '' ? [] : namespace === '' ? `${name}: ${text}` : text))
       .join('\n');
@@ -78,11 +107,18 @@ export async function reportingHeldRequests<T>(
   context: OperationContext,
   namespace: string,
   work: () => Promise<T>,
+  { rebootsMachines = false } = {},
 ): Promise<T> {
-  const describe = watchHeldRequests(context, namespace);
+  const ending = new AbortController();
+  const describe = watchHeldRequests(
+    context,
+    namespace,
+    rebootsMachines ? ending.signal : undefined,
+  );
   try {
     return await work();
   } finally {
+    ending.abort();
     const text = context.terminal.interrupted.aborted ? '' : await describe();
     if (text !== '') context.terminal.err(`${text}\n`);
   }

@@ -103,8 +103,13 @@ async function* packFolder(
 ): AsyncGenerator<Uint8Array> {
   // Without COPYFILE_DISABLE, macOS adds a file for the attributes of each file.
   const env = { ...process.env, COPYFILE_DISABLE: '1', TAR_OPTIONS: '' };
-  const flags = owner && ownerFlags(String(spawnSync('tar', ['--version']).stdout), owner);
-  const child = spawn('tar', ['--numeric-owner', ...(flags ?? []), '-cf', '-', '.'], {
+  const version = String(spawnSync('tar', ['--version']).stdout);
+  // macOS's tar keeps the holes of sparse files unasked.
+  const flags = [
+    ...(version.includes('GNU') ? ['--sparse'] : []),
+    ...(owner ? ownerFlags(version, owner) : []),
+  ];
+  const child = spawn('tar', ['--numeric-owner', ...flags, '-cf', '-', '.'], {
     cwd: folder,
     env,
     stdio: ['ignore', 'pipe', 'pipe'],

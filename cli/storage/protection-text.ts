@@ -30,9 +30,13 @@ export interface Protection {
   readonly moves: readonly VolumeMoveObject[];
 }
 
+/** Each remedy stands once, after all gaps that it closes. */
 export const gapsText = (gaps: readonly Gap[]): string =>
-  gaps
-    .map(({ why, remedy }) => `  ${why}\n${remedy === undefined ? '' : `    ${remedy}\n`}`)
+  [...Map.groupBy(gaps, ({ remedy }) => remedy)]
+    .flatMap(([remedy, own]) => [
+      ...own.map(({ why }) => `  ${why}\n`),
+      remedy === undefined ? '' : `    ${remedy}\n`,
+    ])
     .join('');
 
 export function planText(

@@ -8,10 +8,21 @@ services:
       DATABASE_URL: postgres://postgres:${DB_PASSWORD:?}@db/postgres
       REDIS_URL: redis://cache
     ports: ['8000:8000']
+    volumes: ['uploads:/uploads']
     depends_on:
       migrate: { condition: service_completed_successfully }
     deploy: { replicas: 2 }
     x-skein: { host: shop.example.org }
+
+  worker:
+    build: web
+    init: true
+    command: python3 /worker.py
+    environment:
+      DATABASE_URL: postgres://postgres:${DB_PASSWORD:?}@db/postgres
+    volumes: ['uploads:/uploads']
+    depends_on:
+      migrate: { condition: service_completed_successfully }
 
   migrate:
     image: postgres:15
@@ -32,3 +43,4 @@ services:
 
 volumes:
   db-data:
+  uploads:

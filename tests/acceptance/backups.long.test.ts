@@ -46,7 +46,8 @@ for turn in range(10**9):
 `;
 
 const OVERRIDE = `services:
-  web: { x-skein: !reset null }
+  web: { x-skein: !reset null, volumes: !reset [] }
+  worker: !reset null
   db: { environment: { PGUSER: postgres } }
   writer:
     build: web

@@ -16,7 +16,8 @@ const DATABASE = 'deployment/db';
 
 const OVERRIDE = `x-skein: { survive: zone }
 services:
-  web: { x-skein: !reset null }
+  web: { x-skein: !reset null, volumes: !reset [] }
+  worker: !reset null
   db: { environment: { PGUSER: postgres } }
   admin: { image: nginx, x-skein: { host: admin.test, port: 80, password: 'ann:secret' } }
 jobs:

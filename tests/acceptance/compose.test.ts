@@ -1,32 +1,58 @@
-// docs/tutorials/compose.md: a shop from its source, through a change under load, a mistake and the loss of a machine.
+// docs/tutorials/compose.md: a shop from its source, through a change under load, a mistake and a reboot.
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import type { PodList } from 'kubernetes-types/core/v1.d.ts';
+import { createHash } from 'node:crypto';
 import { eventually } from '../until.ts';
 import { MACHINES, prepareComposeSite, runOnLaptop } from './compose-site.ts';
 import { useSite } from './site-fixture.ts';
 import { startLoad, type Load } from './site-load.ts';
-import { addressOf } from './site.ts';
+import { addressOf, SITE_NAME } from './site.ts';
 import { followTutorial, readTutorial } from './tutorial-run.ts';
+import { type Write, type Writes, resolveToAllMachines, startWrites } from './checked-writes.ts';
 
 describe('the tutorial of a Compose project', function () {
   const site = useSite(this, MACHINES);
   let load: Load | undefined;
-  after(() => load?.stop());
+  let uploads: Writes | undefined;
+  after(() => Promise.all([load?.stop(), uploads?.stop()]));
 
-  /** The machines of the service's ready pods. */
-  async function nodesOf(service: string): Promise<readonly string[]> {
-    const output = await runOnLaptop(
+  /** The worker's checksum shows that the row and the file of an upload are both there. */
+  const upload: Write = async (key) => {
+    const url = `https://${SITE_NAME}/photos`;
+    await runOnLaptop(site(), `curl -sS --fail-with-body -m 90 -X PUT -d ${key} ${url}/${key}`);
+    const line = `${key} ${createHash('sha256').update(key).digest('hex')}\n`;
+    return async () => {
+      if (!listed.includes(line))
+        listed = await eventually(
+          () => runOnLaptop(site(), `curl -sS ${url}`),
+          (text) => text.includes(line),
+        );
+      assert.equal(files.get(key), key);
+    };
+  };
+  let listed = '';
+  let files = new Map<string, string>();
+
+  async function startClients(): Promise<void> {
+    resolveToAllMachines(site(), [SITE_NAME]);
+    uploads = startWrites(upload, 500);
+    load = await startLoad(site(), addressOf(0));
+  }
+
+  async function checkUploads(): Promise<void> {
+    assert.deepEqual(await uploads!.takeFailures(), []);
+    await uploads!.stop();
+    const found = await runOnLaptop(
       site(),
-      `skein get pods -n shop -l app=${service} -o json 2>/dev/null`,
+      "skein compose exec -T worker sh -c 'cd /uploads; grep . w*' 2>/dev/null",
     );
-    return (JSON.parse(output) as PodList).items
-      .filter(({ metadata }) => metadata?.deletionTimestamp === undefined)
-      .filter(({ status }) =>
-        status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True'),
-      )
-      .map(({ spec }) => spec!.nodeName!);
+    files = new Map(found.split('\n').map((line) => line.split(':') as [string, string]));
+    assert.ok((await uploads!.finish()) > 10);
+    assert.match(
+      await runOnLaptop(site(), 'skein compose logs web --grep photos/first'),
+      /^web\/access 192\.0\.2\.254 PUT shop\.example\.org\/photos\/first 201 \d+ms \S+$/m,
+    );
   }
 
   async function checkRequests(): Promise<void> {
@@ -38,31 +64,6 @@ describe('the tutorial of a Compose project', function () {
     );
     assert.match(visits[0]!.body, /to the shop/);
     assert.match(visits.at(-1)!.body, /to the new shop/);
-  }
-
-  async function switchOff(): Promise<void> {
-    const [database] = await nodesOf('db');
-    const web = await eventually(
-      () => nodesOf('web'),
-      ({ length }) => length === 2,
-    );
-    assert.notEqual(web[0], web[1]);
-    const lost = web.find((name) => name !== database)!;
-    load = await startLoad(site(), addressOf(MACHINES.findIndex((name) => name === database)));
-    await site().machine(lost).powerOff();
-    await eventually(
-      () => nodesOf('web'),
-      (names) => names.length === 2 && !names.includes(lost),
-    );
-    const seen = load.visits.length;
-    await eventually(
-      () => Promise.resolve(load!.visits.slice(seen).slice(-20)),
-      (last) => last.length === 20 && last.every(({ body }) => /visitor \d+/.test(body)),
-    );
-    await load.stop();
-    // Only requests that were on their way to the lost machine may fail.
-    const failed = load.visits.filter(({ status }) => status !== 200);
-    assert.ok(failed.length <= 8, JSON.stringify(failed));
   }
 
   async function rollBackAndImport(): Promise<void> {
@@ -86,7 +87,6 @@ describe('the tutorial of a Compose project', function () {
     await run('skein compose stop db; skein volumes export db-data db.tar.gz -n shop');
     await inVolume('rm PG_VERSION');
     await run('skein volumes import db-data db.tar.gz -n shop --replace');
-    // Stderr has a note if the laptop's first peer is the lost machine.
     await inVolume('test "$(cat PG_VERSION)" = 15');
   }
 
@@ -96,7 +96,7 @@ describe('the tutorial of a Compose project', function () {
     );
   });
 
-  it('works as written, and no request fails during a rollout', async () => {
+  it('works as written, and no request fails or is lost', async () => {
     await followTutorial('compose', site(), {
       'set up the cluster and the laptop': async () => {
         await prepareComposeSite(site());
@@ -105,9 +105,9 @@ describe('the tutorial of a Compose project', function () {
         )!;
         await runOnLaptop(site(), `skein login '${link}'; cp -r bin/examples/compose/. .`);
       },
-      'start the load': async () => (load = await startLoad(site(), addressOf(0))),
+      'start the load': startClients,
       'check that no request failed': checkRequests,
-      'switch off a web machine': switchOff,
+      'check every upload': checkUploads,
       'roll back, export and import': rollBackAndImport,
     });
   });

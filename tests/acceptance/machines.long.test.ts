@@ -191,7 +191,10 @@ describe('machines that are operated from the laptop', function () {
 
   it('reboots all machines without a failed request', async () => {
     await underLoad(async () =>
-      assert.equal((await run('skein machines reboot --all')).match(/^m\d rebooted$/gm)?.length, 5),
+      assert.equal(
+        (await run('skein machines reboot --all --yes')).match(/^m\d rebooted$/gm)?.length,
+        5,
+      ),
     );
     assert.doesNotMatch(
       await run("skein get nodes -o 'jsonpath={.items[*].spec}'"),
@@ -204,7 +207,7 @@ describe('machines that are operated from the laptop', function () {
     const before = await hashes();
     await site().machine('m4').run('skein install --no-remote-maintenance');
     assert.match(
-      await refused('skein machines reboot m4'),
+      await refused('skein machines reboot m4 --yes'),
       /it has the flag --no-remote-maintenance/,
     );
     await site().machine('m5').shutDown();
@@ -229,7 +232,7 @@ describe('machines that are operated from the laptop', function () {
     for (const command of [
       'machines add root@m1',
       'machines remove root@m1 --yes',
-      'machines reboot m1',
+      'machines reboot m1 --yes',
       `upgrade apply ${await currentArchive()}`,
     ])
       assert.match(
@@ -331,9 +334,12 @@ describe('machines of release 0.5.0', function () {
 
   it('are rebooted, also after a killed attempt', async () => {
     await run(
-      `mkfifo progress; skein machines reboot --all 2> progress & grep -m 1 rebooting progress; kill -KILL $!`,
+      `mkfifo progress; skein machines reboot --all --yes 2> progress & grep -m 1 rebooting progress; kill -KILL $!`,
     );
-    assert.equal((await run('skein machines reboot --all')).match(/^m\d rebooted$/gm)?.length, 4);
+    assert.equal(
+      (await run('skein machines reboot --all --yes')).match(/^m\d rebooted$/gm)?.length,
+      4,
+    );
     await expectNoMarks();
     await expectData();
   });

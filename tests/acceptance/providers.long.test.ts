@@ -145,7 +145,11 @@ for (const [provider, profile] of Object.entries(PROFILES)) {
         systemd-run --unit=installing systemd-inhibit --what=shutdown --mode=block --who=APT sleep infinity
         until systemd-inhibit --list | grep -q APT; do sleep 0.2; done`);
       const release = 'test -e /run/first-boot; systemctl stop --no-block installing';
-      const { code, output } = await runUntilWaiting('skein machines reboot m2', 'APT', release);
+      const { code, output } = await runUntilWaiting(
+        'skein machines reboot m2 --yes',
+        'APT',
+        release,
+      );
       assert.equal(code, 0, output);
       await site().machine('m2').run('test ! -e /run/first-boot');
       await run('skein status --peer m2');

@@ -1,4 +1,4 @@
-// The steps of vm.long.test.ts. They build on each other, and use these machines:
+// The steps of vm.long.test.ts. Those of one suite build on each other, and use these machines:
 //
 //   m1       a VM, and the first peer of the zone `default`
 //   m2       in that zone, in namespaces inside m1
@@ -212,4 +212,44 @@ export async function movesReplicatedVolume(site: Site): Promise<void> {
   const node = `$(skein get pods -l app=drbd -o 'jsonpath={.items[0].spec.nodeName}')`;
   await shows(site, `skein cordon ${node}; skein delete pods -l app=drbd`, /deleted/);
   await shows(site, 'skein logs deploy/drbd', /^(m1\nm3|m3\nm1)\n\/dev\/drbd/);
+}
+
+/** Needs only the VMs m1 and m3. A visitor of m1 asks for a file on the volume while its machine, m3, reboots. */
+export async function rebootsWithReplicatedVolume(site: Site): Promise<void> {
+  const m1 = site.machine('m1');
+  await m1.run(`${UNPACK}; ./skein install`);
+  writeFileSync(`${site.laptopHome}/kubeconfig`, await m1.run('skein kubeconfig 2>/dev/null'));
+  await equipWithSkein(site);
+  await site.machine('m3').run(`date --set @${(await m1.run('date +%s')).trim()}`);
+  await join(site, 'm3', '');
+  const service = {
+    image: 'busybox:uclibc',
+    restart: 'always',
+    init: true,
+    command: ['sh', '-c', 'echo start >> /data/index.html; sync; exec httpd -f -h /data'],
+    volumes: ['data:/data:nocopy'],
+    'x-skein': { host: SITE_NAME, port: 80, tls: false, hold: '300s' },
+  };
+  const volumes = { data: { 'x-skein': { size: '32Mi', storage_class: 'replicated' } } };
+  const project = { name: 'shop', services: { web: service }, volumes };
+  writeFileSync(`${site.laptopHome}/compose.yaml`, JSON.stringify(project));
+  await shows(site, 'skein deploy --timeout 20m', /1\/1 ready|no changes/);
+  await untilOn(site, 'm3', 'cat /proc/drbd', /cs:Connected .* ds:UpToDate\/UpToDate/);
+  await shows(
+    site,
+    'skein drain m1 --ignore-daemonsets --timeout 20m; skein uncordon m1',
+    /uncordoned/,
+  );
+  await shows(site, 'skein get pods -n shop -o wide', /1\/1 .* m3 /);
+
+  const { code, output } = await site.onLaptop(`export KUBECONFIG=kubeconfig; : > visiting
+    while [ -e visiting ]; do
+      curl -s -m 900 -o /dev/null -w '%{http_code}\n' -H 'Host: ${SITE_NAME}' http://${addressOf(0)}/ || true; sleep 1
+    done > visits &
+    trap 'rm visiting; wait; sort visits | uniq -c' EXIT
+    skein machines reboot m3 --timeout 20m`);
+  process.stdout.write(output);
+  assert.equal(code, 0);
+  assert.match(output, /^m3 rebooted$/m);
+  assert.deepEqual(output.match(/(?<=^ +\d+ )\d{3}$/gm), ['200']);
 }

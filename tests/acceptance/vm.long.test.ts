@@ -8,6 +8,7 @@ import {
   survivesReboot,
   swapsOnlyOnRequest,
   usesKernelWireGuard,
+  rebootsWithReplicatedVolume,
 } from './vm-checks.ts';
 
 describe('a Debian 13 VM', function () {
@@ -32,4 +33,15 @@ describe('a Debian 13 VM', function () {
 
   it('moves a pod to the other replica of its volume, on a second VM', () =>
     movesReplicatedVolume(site()));
+});
+
+describe('two Debian 13 VMs', function () {
+  const site = useSite(this, ['m1', 'm3'], {
+    release: 'debian-13',
+    isBare: true,
+    virtualMachines: { m1: [], m3: [] },
+  });
+
+  it('fail no request while the machine with the primary of a replicated volume reboots', () =>
+    rebootsWithReplicatedVolume(site()));
 });

@@ -13,7 +13,8 @@ const ENVIRONMENT = `${EXPORT_KEYS} SKEIN_BACKUP_PASSPHRASE='a passphrase for te
 
 const OVERRIDE = `x-skein: { survive: zone }
 services:
-  web: { x-skein: !reset null }
+  web: { x-skein: !reset null, volumes: !reset [] }
+  worker: !reset null
   db: { expose: [5432], environment: { PGUSER: postgres } }
   cache: { expose: [6379] }
 volumes:

@@ -29,7 +29,7 @@ export function outsidersAmong(
     );
   const isOutsider = (writer: string, target: string, seen: Set<string>): boolean => {
     const home = namespaceOfAccount(writer);
-    if (home === target) return false;
+    if (home === target || home === namespace) return false;
     if (home === undefined || !isOperator(writer, home)) return true;
     if (seen.has(home)) return false;
     seen.add(home);

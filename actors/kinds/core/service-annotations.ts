@@ -14,6 +14,11 @@ export const HOLD_SECONDS = 'skein.dev/hold-seconds';
 /** The Services after whose planned stop this Service's pods are replaced, while requests still wait. */
 export const RESTART_WITH = 'skein.dev/restart-with';
 
+/** The Compose services that wait with their stop while this Service's pods are stopping. */
+export const STOPS_BEFORE = 'skein.dev/stops-before';
+/** An Ingress of the namespace. The Service's names resolve to its addresses. */
+export const LEADS_TO_INGRESS = 'skein.dev/leads-to-ingress';
+
 export const DEFAULT_HOLD_SECONDS = 30;
 export const HOLD_SECONDS_LIMIT = 300;
 const ALIASES_LIMIT = 64;
@@ -91,6 +96,9 @@ export function holdSecondsOf({ metadata }: Readonly<Service>): number | undefin
 
 export const restartsWith = (service: Readonly<Service>): readonly string[] =>
   listIn(service, RESTART_WITH);
+
+export const stopsBefore = (service: Readonly<Service>): readonly string[] =>
+  listIn(service, STOPS_BEFORE);
 
 export function annotationWarnings(service: Readonly<Service>): readonly string[] {
   const found: string[] = [];

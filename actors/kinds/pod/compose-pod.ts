@@ -3,6 +3,7 @@
 import type { Pod, PodSpec } from 'kubernetes-types/core/v1.d.ts';
 
 export const COMPOSE_PROJECT_LABEL = 'skein.dev/compose-project';
+export const COMPOSE_SERVICE_LABEL = 'skein.dev/compose-service';
 /** A hash of the pod template, which tells new pods from old ones. The pods of `compose run` lack it. */
 export const COMPOSE_REVISION_LABEL = 'skein.dev/compose-revision';
 

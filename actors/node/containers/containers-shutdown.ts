@@ -1,6 +1,8 @@
 // Graceful node shutdown: stops this node's pods, which stay bound to it and run again after the boot.
 //
 //   ordinary pods --> single writers and critical pods, which the others may need until they have stopped
+//
+// Within a stage, a Compose service stops after those that depend on it.
 
 import type { Stored } from '../../kinds/kinds.ts';
 import { isMarkedSingleWriter } from '../../kinds/pod/single-writer.ts';
@@ -9,6 +11,7 @@ import type { ActorContext, ContainersState, PodEntry } from './containers-state
 import { graceMsOf, isAtRest } from './pod/pod-state.ts';
 import { falseSuccesses } from './pod/restart-rules.ts';
 import { isCritical } from './pressure/eviction-order.ts';
+import { dependentPods } from './stop-order.ts';
 
 /** The longest grace period in each stage. `TimeoutStopSec` in examples/skein.service covers both. */
 const STAGE_GRACE_MS = 60_000;
@@ -34,11 +37,19 @@ export function checkShutdown(state: ContainersState, ctx: ActorContext): void {
   const shutdown = state.shutdown!;
   const nowMs = ctx.clock.monotonicMs();
   const leftMs = shutdown.sinceMs + STAGE_GRACE_MS - nowMs;
-  const due = [...state.pods].filter(
-    ([, entry]) => shutdown.stage === 'last' || !stopsLast(podOf(state, entry)),
-  );
+  const localDependents = (entry: PodEntry): readonly PodEntry[] =>
+    dependentPods(state.objects.view, podOf(state, entry)).flatMap(
+      ({ metadata }) => state.pods.get(metadata.uid) ?? [],
+    );
+  const isLast = (entry: PodEntry): boolean =>
+    [entry, ...localDependents(entry)].some((one) => stopsLast(podOf(state, one)));
+  // A database keeps half of the stage for its own stop.
+  const isNeeded = (entry: PodEntry): boolean =>
+    leftMs > STAGE_GRACE_MS / 2 &&
+    localDependents(entry).some(({ lifecycle }) => !lifecycle.containers.every(isAtRest));
+  const due = [...state.pods].filter(([, entry]) => shutdown.stage === 'last' || !isLast(entry));
   const unasked = due.filter(([, { lifecycle }]) => lifecycle.shutdown === undefined);
-  for (const [uid, entry] of unasked) {
+  for (const [uid, entry] of unasked.filter(([, one]) => !isNeeded(one))) {
     const graceMs = Math.max(0, Math.min(graceMsOf(podOf(state, entry)), leftMs));
     const isServed = isPodServed(state.objects.view, uid);
     entry.ref.tell({ type: 'happened', event: { type: 'shutdown', graceMs, isServed } });

@@ -7,9 +7,12 @@ import type { ProxySite } from './proxy-site.ts';
 import type { TrafficTotals } from './proxy-traffic.ts';
 import type { FailedRequest } from '../../objects/ingress/failed-requests.ts';
 import type { ServerTotals } from './server-traffic.ts';
+import { type LoggedRequest } from './access-log.ts';
 
 /** `service` is `NAMESPACE/SERVICE`. */
 export type FailureListener = (service: string, requests: readonly FailedRequest[]) => void;
+
+export type RequestListener = (service: string, requests: readonly LoggedRequest[]) => void;
 
 export interface HttpProxy {
   /**
@@ -34,6 +37,8 @@ export interface HttpProxy {
   readonly serverTraffic?: () => ServerTotals;
   /** Sets the function that gets the failed requests which `traffic` has found. */
   readonly onFailures?: (listener: FailureListener) => void;
+  /** Sets the function that gets the requests for the access log. */
+  readonly onRequests?: (listener: RequestListener) => void;
   /** What is happening in these sections, the newest worker first. Undefined while the proxy does not answer. */
   readonly activity?: (
     sections: readonly string[],

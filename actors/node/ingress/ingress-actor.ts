@@ -24,7 +24,7 @@ import { externalUses, resolveHosts, unreachableUses } from './external-hosts.ts
 import { watchChanges, type PendingChanges } from './ingress-changes.ts';
 import type { IngressMessage, IngressOptions, IngressState } from './ingress-state.ts';
 import { serversOf } from './proxy-servers.ts';
-import { portMark, portOfMark, siteOf, type ProxyServer } from './proxy-site.ts';
+import { portMark, portOfMark, siteOf, type ProxyServer, type ProxySection } from './proxy-site.ts';
 import {
   currentStatus,
   statusAfterError,
@@ -32,6 +32,7 @@ import {
   statusWithOldProgram,
 } from './proxy-status.ts';
 import { startServerExclusion } from './exclusion/server-exclusion.ts';
+import { hasLocalEndpoint } from './holds/service-readiness.ts';
 
 /** Changes within this time are handled together. */
 const SETTLE_MS = 50;
@@ -45,6 +46,8 @@ const POLL_INTERVAL_MS = 60_000;
 /** How long a shutdown waits for the requests in progress. */
 const DRAIN_TIMEOUT_MS = 10_000;
 const RESOLVE_INTERVAL_MS = 30_000;
+/** How long after its start the peer waits for its paths to the pods. A visitor tries another machine if the port is closed, but not after a 503. */
+const PATHS_TIMEOUT_MS = 5_000;
 
 type Ctx = Context<IngressMessage>;
 
@@ -96,6 +99,7 @@ export const ingressActor: Actor<IngressMessage, IngressState, IngressOptions> =
       mayRun: true,
       failures: 0,
       endedAtMs: -Infinity,
+      awaitsPathsUntilMs: ctx.clock.monotonicMs() + PATHS_TIMEOUT_MS,
       isClosed: false,
       departed: undefined,
       flushes: [],
@@ -205,6 +209,11 @@ function serve(state: IngressState, ctx: Ctx): void {
     state.refused.add(mark);
     rejections.push(rejection);
   });
+  if (ctx.clock.monotonicMs() < state.awaitsPathsUntilMs && lacksPaths(view, site.sections)) {
+    changes.ofServers = true;
+    return ctx.after('reconcile', SETTLE_MS, { type: 'reconcile' });
+  }
+  state.awaitsPathsUntilMs = -Infinity;
   state.rejections = [
     ...rejections,
     ...unreachableUses(state.externals, state.hostAddresses, serversFor),
@@ -220,6 +229,15 @@ function serve(state: IngressState, ctx: Ctx): void {
     (outcome) => ({ type: 'served', outcome }),
   );
 }
+
+/** Whether a Service has a ready pod, and the proxy no way to it. */
+const lacksPaths = (view: IngressState['view'], sections: readonly ProxySection[]): boolean =>
+  sections
+    .flatMap(({ servers, services = [] }) => (servers.length === 0 ? services : []))
+    .some((key) => {
+      const [namespace = '', service = ''] = key.split('/');
+      return hasLocalEndpoint(view, namespace, service, []);
+    });
 
 function resolve(state: IngressState, ctx: Ctx): void {
   if (state.isResolving) return;

@@ -82,6 +82,8 @@ export interface IngressState extends IngressOptions {
   failures: number;
   /** When the proxy last exited unexpectedly, on the monotonic clock. */
   endedAtMs: number;
+  /** Until the proxy has had its first site. */
+  awaitsPathsUntilMs: number;
   isClosed: boolean;
   /** Set once the peer stops. */
   departed: (() => void) | undefined;

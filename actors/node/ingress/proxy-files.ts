@@ -31,7 +31,8 @@ import {
 } from './proxy-traffic.ts';
 import { hasExact, MAPS, type LoadedSection, type LoadedSite } from './proxy-update.ts';
 import { sectionText } from './section-text.ts';
-import { FAILURE_RING, FAILURE_RULES } from '../../objects/ingress/failed-requests.ts';
+import { FAILURE_RING } from '../../objects/ingress/failed-requests.ts';
+import { logRules, ACCESS_RING } from './access-log.ts';
 
 /** Where a proxy listens and keeps its files. */
 export interface ProxyEnvironment {
@@ -158,6 +159,7 @@ function configuration(site: LoadedSite, environment: ProxyEnvironment): readonl
     ]),
     '  tune.ssl.default-dh-param 2048',
     ...FAILURE_RING,
+    ...(options.hasAccessLog ? ACCESS_RING : []),
     ...[...userlists.values()].flat(),
     'defaults',
     '  mode http',
@@ -355,7 +357,7 @@ function frontend(site: LoadedSite, environment: ProxyEnvironment): readonly str
     ...doors.flatMap((listener) => httpListener(listener, site, environment)),
     ...(hasSelf ? [self] : []),
     ...connectionLines(site.options),
-    ...FAILURE_RULES,
+    ...logRules(site.options.hasAccessLog),
     ...STREAM_RULES,
     ...LATENCY_RULES,
     // Paths with dot segments resolve to a different path than the one that selects the route.

@@ -40,6 +40,7 @@ export interface ProxySection {
   readonly service?: string;
   /** `NAMESPACE/SERVICE` of each Service that gets its requests. Absent for streams, and in a proxy that 0.4.0 started. */
   readonly services?: readonly string[];
+  readonly hasNoAccessLog?: boolean;
   /** Whether the backend carries TCP streams rather than HTTP requests. */
   readonly isStream?: boolean;
   /** The options after each server's address. */
@@ -221,6 +222,7 @@ function wantedSection(name: string, use: SectionUse, authSection?: string): Wan
       .filter((backend) => backend.externalHost === undefined)
       .map(({ namespace, service }) => `${namespace}/${service}`),
     serverOptions: serverWords(settings, externalHost),
+    ...(settings.hasNoAccessLog === true && { hasNoAccessLog: true }),
     ...(basicAuth && { userlist: userlistLines(basicAuth) }),
     ...(backendTls && { pems: [backendTls.authority ?? [], backendTls.pem ?? []].flat() }),
     namespace: owner.namespace,

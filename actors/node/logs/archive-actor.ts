@@ -180,7 +180,7 @@ function archiveEvent(
   const nowMs = ctx.clock.wallMs();
   ctx.run(
     async () => {
-      await archive.addEvent(record, text, nowMs);
+      await archive.addLines(record, [{ text, atMs: nowMs }]);
       await archive.remember(record);
     },
     (outcome) => ({ type: 'written', outcome }),

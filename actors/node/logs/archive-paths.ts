@@ -1,6 +1,7 @@
 // The directory layout of the pod log archive. Pure.
 
 import { join } from 'node:path';
+import { isAccessLog } from './pod-record.ts';
 
 export interface ArchivePaths {
   /** Where log files are moved when their pods no longer need them. */
@@ -53,5 +54,5 @@ export interface LiveLog {
   readonly path: string;
 }
 
-/** The container name used for a log of Events. */
-export const EVENTS_CONTAINER = 'events';
+/** The container name of a log that the peer writes itself. */
+export const containerOfOwnLog = (uid: string): string => (isAccessLog(uid) ? 'access' : 'events');

@@ -14,11 +14,11 @@ import {
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { orUndefined, writeFileAtomicSync, type Logger } from '../../../runtime/index.ts';
-import { criTime, formatCriLine } from '../../objects/logs/cri-log.ts';
+import { criText } from '../../objects/logs/cri-log.ts';
 import { countInbox } from '../../objects/logs/inbox-space.ts';
 import { isLossNote, handOverTo, type LogInbox } from '../../objects/logs/log-inbox.ts';
 import { rotateFiles } from '../../objects/logs/rotated-files.ts';
-import { archivePaths, replicasIn, EVENTS_CONTAINER, type LiveLog } from './archive-paths.ts';
+import { archivePaths, replicasIn, containerOfOwnLog, type LiveLog } from './archive-paths.ts';
 import type { CompressReport, ShrinkReport } from './archive-tasks.ts';
 import { allLogReplicas } from './worker/replica-metadata.ts';
 import { createLogWorkers } from './log-workers.ts';
@@ -121,14 +121,13 @@ export function openDiskLogArchive(options: DiskLogArchiveOptions): LogArchive {
       writeFileAtomicSync(path, text);
     },
     forget: async (uid) => rmSync(join(paths.pods, `${uid}.json`), { force: true }),
-    addEvent: async ({ uid }, text, atMs) => {
+    addLines: async ({ uid }, lines) => {
       const path = join(paths.events, `${uid}.log`);
       const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
       if (size > EVENTS_FILE_BYTES) {
-        rotateFiles(path, 2, handOverTo(inbox, `${uid}_${EVENTS_CONTAINER}_0`));
+        rotateFiles(path, 2, handOverTo(inbox, `${uid}_${containerOfOwnLog(uid)}_0`));
       }
-      const line = formatCriLine(criTime(atMs), 'stdout', 'F', Buffer.from(text));
-      appendFileSync(path, line, { mode: 0o600 });
+      appendFileSync(path, criText(lines), { mode: 0o600 });
     },
     waitingBytes: async () => {
       let bytes = 0;

@@ -26,6 +26,11 @@ export interface LogReplication {
   readonly keptMs: number | undefined;
 }
 
+export interface TimedLine {
+  readonly text: string;
+  readonly atMs: number;
+}
+
 export interface LogArchive {
   /** Whether logs are archived at all. Searches work either way. */
   readonly isKept: boolean;
@@ -34,8 +39,8 @@ export interface LogArchive {
   readonly remember: (record: PodRecord) => Promise<void>;
   /** Deletes the record of a pod that is gone, if logs are not archived. */
   readonly forget: (uid: string) => Promise<void>;
-  /** Writes a line into the log that belongs to this record. */
-  readonly addEvent: (record: PodRecord, text: string, atMs: number) => Promise<void>;
+  /** Writes lines into the log that belongs to this record. */
+  readonly addLines: (record: PodRecord, lines: readonly TimedLine[]) => Promise<void>;
   /** The bytes waiting to be compressed. */
   readonly waitingBytes: () => Promise<number>;
   /**

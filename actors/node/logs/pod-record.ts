@@ -98,11 +98,26 @@ export function recordOfRequests(
   };
 }
 
+const ACCESS = `${EVENTS}access-`;
+
+/** A Service's access log is among the logs of its pods. */
+export const asAccessLog = (requests: PodRecord): PodRecord => ({
+  ...requests,
+  uid: `${ACCESS}${hash64(requests.uid)}`,
+  what: 'logs',
+});
+
+export const isAccessLog = (uid: string): boolean => uid.startsWith(ACCESS);
+
 /** Whether the peer writes this log itself. It is not replicated. */
 export const isOfEvents = (uid: string): boolean => uid.startsWith(EVENTS);
 
-/** The workload that the logs are charged to in the archive's budget: all pods of a workload count as one. */
-export const holderOf = ({ namespaceUid, what, owners, name }: PodRecord): string => {
+/**
+ * The workload that the logs are charged to in the archive's budget: all pods of a workload count as one. An access log
+ * is its own holder, or visitors could push out what the pods have logged.
+ */
+export const holderOf = ({ uid, namespaceUid, what, owners, name }: PodRecord): string => {
+  if (isAccessLog(uid)) return [namespaceUid, 'access', name].join('/');
   const { kind, name: by } = owners.at(-1) ?? { kind: what, name };
   return [namespaceUid, kind, by].join('/');
 };

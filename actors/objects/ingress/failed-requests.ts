@@ -2,15 +2,17 @@
 
 const RING = 'failures';
 
-/** Holds some 2,000 requests. If more fail between two readings, the oldest are lost. */
+/** Holds some 1,800 requests. If more fail between two readings, the oldest are lost. */
 export const FAILURE_RING: readonly string[] = [`ring ${RING}`, '  format raw', '  size 262144'];
 
-/** The path has no query, which may contain credentials. */
-export const FAILURE_RULES: readonly string[] = [
-  `log ring@${RING} len 400 format raw local0`,
-  'option dontlog-normal',
+/** Only a request that has failed, or that needed a retry, has the level `err`. */
+export const FAILURE_RULE: string = `log ring@${RING} len 700 format raw local0 err`;
+
+/** For this log and the access log. The path has no query, which may contain credentials. */
+export const LOG_FORMAT_RULES: readonly string[] = [
+  'option log-separate-errors',
   'option dontlognull',
-  'log-format "%Ts%ms %pid/%rt %b %si %ST %ts %Ta %HM %[var(txn.path)]"',
+  'log-format "%Ts%ms %pid/%rt %b %si %ST %ts %Ta %HM %[var(txn.path),bytes(0,300)] %ci %[var(txn.host),bytes(0,100)]"',
 ];
 
 export const FAILURES_COMMAND: string = `show events ${RING}`;
@@ -54,7 +56,7 @@ function kindOf(state: string, status: number, hasServer: boolean): FailureKind 
   return /^[SP]H/.test(state) ? 'invalid' : 'error';
 }
 
-const LINE = /^(\d+) \S+ (\S+) (\S+) (-?\d+) (\S\S) (-?\d+) (\S+) (\S+)$/;
+const LINE = /^(\d+) \S+ (\S+) (\S+) (-?\d+) (\S\S) (-?\d+) (\S+) (\S+)/;
 
 /** The lines that the ring has gained since `last` was its newest. */
 export function linesAfter(output: string, last: string | undefined): readonly string[] {

@@ -152,6 +152,7 @@ export interface ProxyOptions {
   readonly appendsForwardedFor: boolean;
   readonly generatesRequestId: boolean;
   readonly usesHttp2: boolean;
+  readonly hasAccessLog: boolean;
   /** The limit on the headers of a request or a response. */
   readonly headerBytes: number;
   readonly keepAliveSeconds: number;

@@ -177,6 +177,7 @@ export interface RouteSettings {
   readonly backendTls?: BackendTls;
   readonly protocol?: BackendProtocol;
   readonly bodyLimitBytes?: number;
+  readonly hasNoAccessLog?: boolean;
   readonly connectSeconds?: number;
   /** How long a pod may send nothing, before or during its response. */
   readonly answerSeconds?: number;

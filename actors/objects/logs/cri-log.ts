@@ -30,6 +30,23 @@ export function formatCriLine(time: string, stream: CriStream, tag: CriTag, text
   return Buffer.concat([Buffer.from(`${time} ${stream} ${tag} `), text, newline]);
 }
 
+/** Whole lines of standard output. The lines of one second share the costly part of their time. */
+export function criText(
+  lines: readonly { readonly text: string; readonly atMs: number }[],
+): string {
+  let second = NaN;
+  let start = '';
+  let all = '';
+  for (const { text, atMs } of lines) {
+    if (second !== Math.floor(atMs / 1_000)) {
+      second = Math.floor(atMs / 1_000);
+      start = criTime(atMs).slice(0, -'000000000Z'.length);
+    }
+    all += `${start}${String(Math.floor(atMs % 1_000)).padStart(3, '0')}000000Z stdout F ${text}\n`;
+  }
+  return all;
+}
+
 /** Undefined when `line` (without its line feed) has another format. */
 export function parseCriLine(line: Buffer): CriLine | undefined {
   const first = line.indexOf(SPACE);

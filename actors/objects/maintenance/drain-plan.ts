@@ -1,6 +1,7 @@
 // Decides which pods leave a machine next. Pure.
 //
 //   a Deployment's pods         get their replacements first
+//   pods that share a volume    go together, because one machine at a time has the volume
 //   other pods with a place     go one at a time for each workload, each after the one before is replaced
 //   pods that cannot move       go last, once their disruption budgets allow that. A reboot leaves them to the shutdown
 
@@ -33,7 +34,9 @@ import {
   isUnschedulable,
   readyCount,
   workloadId,
+  isShared,
 } from './workloads.ts';
+import { claimNamesOf } from '../storage/volume-claims.ts';
 
 type Pod = Stored<'Pod'>;
 type CountedWorkload = Maintenance['workloads'][number];
@@ -196,6 +199,22 @@ function moveWorkload(state: DrainState, workload: CountedWorkload, pods: readon
   return { evicted: isNext ? [...idle, first] : idle, stuck, waitingFor };
 }
 
+/** The pods that can run elsewhere only once the other pods of one of their volumes have ended. */
+function sharingPods({ facts, unplaceable }: DrainState, pods: readonly Pod[]): readonly Pod[] {
+  const claimsOf = (pod: Pod): readonly string[] =>
+    claimNamesOf(pod)
+      .filter((name) => !isShared(facts.claim({ namespace: pod.metadata.namespace, name })))
+      .map((name) => `${pod.metadata.namespace}/${name}`);
+  const users = Map.groupBy(
+    pods.flatMap((pod) => claimsOf(pod).map((claim) => ({ claim, pod }))),
+    ({ claim }) => claim,
+  );
+  const canGo = ({ pod }: { readonly pod: Pod }): boolean =>
+    !unplaceable.has(pod) && findWorkload(pod) !== undefined;
+  const groups = [...users.values()].filter((group) => group.length > 1 && group.every(canGo));
+  return [...new Set(groups.flat().map(({ pod }) => pod))];
+}
+
 function withStates(
   maintenance: Maintenance,
   present: ReadonlyMap<string, Pod>,
@@ -261,7 +280,9 @@ function awaitedRecovery(
 ): string | undefined {
   const starting = (spec.type === 'reboot' ? workloads : []).find((workload) => {
     const all = facts.podsOf(workload);
-    return !hasRecovered(all, workload.ready, isSettled) && !all.some(isUnschedulable);
+    return (
+      !hasRecovered(all, workload.ready, isSettled) && !(isSettled && all.some(isUnschedulable))
+    );
   });
   return starting && replacementText(starting);
 }
@@ -284,17 +305,23 @@ export function planDrain(maintenance: Maintenance, facts: MaintenanceFacts): Dr
     (pod) => findWorkload(pod) !== undefined && !surged.has(pod.metadata.uid),
   );
   const isSettled = !hasMoved && facts.nowMs - maintenance.sinceMs > SETTLE_MS;
-  const state = { facts, surged, unplaceable: new Set(facts.unplaceable(unsurged)), isSettled };
+  const state = {
+    facts,
+    surged,
+    unplaceable: new Set(facts.unplaceable(unsurged, node)),
+    isSettled,
+  };
+  const sharing = sharingPods(state, live);
   const moves: readonly Moves[] = [
     {
-      evicted: pods.filter(isPodTerminal),
+      evicted: [...pods.filter(isPodTerminal), ...sharing],
       stuck: live.filter((pod) => findWorkload(pod) === undefined),
     },
     ...maintenance.workloads.map((workload) =>
       moveWorkload(
         state,
         workload,
-        live.filter((pod) => belongsTo(pod, workload)),
+        live.filter((pod) => belongsTo(pod, workload) && !sharing.includes(pod)),
       ),
     ),
   ];

@@ -221,14 +221,20 @@ export async function readThroughApi(
 ): Promise<ApiFacts> {
   const { spec, phase } = maintenance;
   try {
-    if (needsVolumes(maintenance)) return { volumes: await readVolumes(call, maintenance, podsOn) };
-    if (spec.type !== 'reboot' || !['checking', 'queued', 'rebooting'].includes(phase)) return {};
+    const volumes = needsVolumes(maintenance)
+      ? { volumes: await readVolumes(call, maintenance, podsOn) }
+      : {};
+    if (spec.type !== 'reboot' || !['checking', 'queued', 'rebooting'].includes(phase))
+      return volumes;
     const all = await list<{ metadata: { name: string }; status: RebootStatus }>(
       call,
       `${SKEIN}/reboots`,
       true,
     );
-    return { reboots: new Map(all?.map(({ metadata, status }) => [metadata.name, status])) };
+    return {
+      ...volumes,
+      reboots: new Map(all?.map(({ metadata, status }) => [metadata.name, status])),
+    };
   } catch (error) {
     if (!(error instanceof ListFailure) || error.result.type === 'ok') throw error;
     return { problem: error.result };

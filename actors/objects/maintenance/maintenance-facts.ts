@@ -18,8 +18,9 @@ export interface ClusterFacts {
   readonly podsOf: (workload: Workload) => readonly Pod[];
   readonly deployment: (name: NamedObject) => Stored<'Deployment'> | undefined;
   readonly claim: (name: NamedObject) => Stored<'PersistentVolumeClaim'> | undefined;
-  /** Those of the pods that fit on no other machine. */
-  readonly unplaceable: (pods: readonly Pod[]) => readonly Pod[];
+  readonly hostsOf: (namespace: string) => readonly string[];
+  /** Those of the pods that fit on no machine but their own, which is `node`. */
+  readonly unplaceable: (pods: readonly Pod[], node: string) => readonly Pod[];
   /** Why the pod's replacement may not get an image, while these machines take no pods. Absent if that is unknown. */
   readonly imageObstacle?: (pod: Pod, machines: readonly string[]) => ImageObstacle | undefined;
   /** Whether the pod may be marked, so that its ReplicaSet starts a further pod before it is evicted. */

@@ -15,6 +15,7 @@ import {
   resultOf,
   type MaintenanceAction,
   type MaintenanceFacts,
+  type VolumeFacts,
 } from './maintenance-facts.ts';
 import {
   isMaintenanceOver,
@@ -23,10 +24,12 @@ import {
   timeoutMsOf,
   type Maintenance,
   type MaintenancePhase,
+  type StoppingSite,
 } from './maintenance-record.ts';
 import { changedNodes, isCordoned, isCordonedByUser } from './node-marks.ts';
 import { dataRefusal, otherNodes, requestRefusal } from './refusals.ts';
 import { hasRecovered, workloadId } from './workloads.ts';
+import { keepsSiteOn, stoppingSites, stoppingText } from './stopping-sites.ts';
 
 /** The most nodes that one step changes. */
 const NODE_WRITES_LIMIT = 50;
@@ -74,6 +77,26 @@ const wait = (
   actions: readonly MaintenanceAction[] = [],
 ): MaintenanceStep => ({ maintenance: { ...maintenance, waitingFor }, actions });
 
+/** A drain takes all claims off its machines, and a reboot those without which a site would stop. */
+function claimsToMove({ spec }: Maintenance, facts: MaintenanceFacts): VolumeFacts['movable'] {
+  const movable = spec.movesVolumes === true ? (facts.volumes?.movable ?? []) : [];
+  if (spec.type !== 'reboot') return movable;
+  return [...Map.groupBy(movable, ({ node }) => node)].flatMap(([node, claims]) =>
+    claims.filter(keepsSiteOn(facts, node)),
+  );
+}
+
+/** The sites that a reboot would stop, although its request does not allow that. */
+function unaskedStops(maintenance: Maintenance, facts: MaintenanceFacts): readonly StoppingSite[] {
+  const { type, stopsSites, machines } = maintenance.spec;
+  if (type !== 'reboot' || stopsSites === true) return [];
+  const moved = claimsToMove(maintenance, facts);
+  return stoppingSites(facts, machines).filter(
+    ({ namespace, node, hasClaims }) =>
+      !hasClaims || !moved.some((claim) => claim.namespace === namespace && claim.node === node),
+  );
+}
+
 /** Whatever can be known is checked before anything is changed. */
 const check: Planner = (maintenance, facts) => {
   const { spec } = maintenance;
@@ -82,8 +105,18 @@ const check: Planner = (maintenance, facts) => {
   if (refusal !== undefined && spec.type === 'reboot' && facts.otherWork !== undefined)
     return wait(maintenance, facts.otherWork);
   if (refusal !== undefined) return refuse(maintenance, facts, refusal);
-  const { movable = [], moves = [] } = (spec.movesVolumes === true && facts.volumes) || {};
-  const checks = movable
+  const stopping = unaskedStops(maintenance, facts);
+  // The machine that other work has taken down may be where the pods would go.
+  if (stopping.length > 0 && facts.otherWork !== undefined)
+    return wait(maintenance, facts.otherWork);
+  if (stopping.length > 0)
+    return refuse(
+      { ...maintenance, stopping },
+      facts,
+      `${stoppingText(stopping)}Nothing was rebooted.`,
+    );
+  const { moves = [] } = facts.volumes ?? {};
+  const checks = claimsToMove(maintenance, facts)
     .filter(
       ({ namespace, name }) =>
         !moves.some(
@@ -134,7 +167,7 @@ function startDrain(maintenance: Maintenance, facts: MaintenanceFacts): Maintena
 /** Runs once the nodes have their marks. */
 const cordon: Planner = (before, facts) => {
   const maintenance = { ...before, hasCordoned: true };
-  return before.spec.type === 'reboot'
+  return before.spec.type === 'reboot' && before.spec.movesVolumes !== true
     ? startDrain(maintenance, facts)
     : enter(maintenance, facts, 'moving-volumes');
 };
@@ -142,7 +175,7 @@ const cordon: Planner = (before, facts) => {
 /** A move takes along the claims that are used together with its own, so they start one after the other. */
 const moveVolumes: Planner = (maintenance, facts) => {
   const node = presentMachine(maintenance);
-  const { movable = [], moves = [], stranded = [] } = facts.volumes ?? {};
+  const { moves = [], stranded = [] } = facts.volumes ?? {};
   const last = maintenance.moves.findLast((move) => move.node === node);
   const own = moves.find(
     ({ namespace, name }) => namespace === last?.namespace && name === last.name,
@@ -154,8 +187,7 @@ const moveVolumes: Planner = (maintenance, facts) => {
       facts,
       `The move of ${own.claims.join(', ')} has failed: ${own.message}.`,
     );
-  const claim =
-    maintenance.spec.movesVolumes === true ? movable.find((one) => one.node === node) : undefined;
+  const claim = claimsToMove(maintenance, facts).find((one) => one.node === node);
   if (claim === undefined) {
     const here = stranded.filter((one) => one.node === node);
     const refusal = dataRefusal(maintenance, here);

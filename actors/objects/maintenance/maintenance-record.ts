@@ -2,7 +2,7 @@
 //
 //   checking --> queued --> cordoning --> moving-volumes --> draining --> [leaving] --> finishing --> done
 //                                               ^--------- next machine ------'             '-------> failed
-//   a reboot, for each machine:  queued --> cordoning --> draining --> rebooting --> recovering
+//   a reboot, for each machine:  queued --> cordoning --> [moving-volumes] --> draining --> rebooting --> recovering
 
 import { z } from 'zod';
 import {
@@ -32,6 +32,8 @@ export const maintenanceSpec = z.strictObject({
   podSelector: z.string().max(4_096).optional(),
   gracePeriodSeconds: z.int().min(0).optional(),
   movesVolumes: flag,
+  /** Reboots a machine although workloads then have no running pod. */
+  stopsSites: flag,
   /** Leaves although claims or images have their only data on the machine. */
   leavesData: flag,
   /** Before a machine leaves, deletes the claims that moves have left for its old volumes. */
@@ -67,6 +69,17 @@ const strandedClaim = z.object({
   pods: z.array(z.string()).readonly(),
 });
 export type StrandedClaim = RecordValue<typeof strandedClaim>;
+
+const stoppingSite = z.object({
+  namespace: z.string(),
+  node: z.string(),
+  hosts: z.array(z.string()).readonly(),
+  workloads: z.array(z.string()).readonly(),
+  /** All these workloads have claims, whose move may let them run elsewhere. */
+  hasClaims: z.boolean(),
+});
+/** What a namespace would lose while a machine reboots. */
+export type StoppingSite = RecordValue<typeof stoppingSite>;
 
 const maintenanceSchema = z.object({
   id: z.string(),
@@ -107,6 +120,8 @@ const maintenanceSchema = z.object({
   boot: z.string().optional(),
   /** Whether the present machine has been asked to reboot or to leave. */
   isRequested: flag,
+  /** Why a reboot was refused, if it only lacks consent. */
+  stopping: z.array(stoppingSite).readonly().optional(),
   waitingFor: z.string().optional(),
   isCancelled: flag,
   failure: z
@@ -206,13 +221,14 @@ export type MaintenanceStatus = Pick<
   | 'workloads'
   | 'moves'
   | 'stranded'
+  | 'stopping'
   | 'waitingFor'
   | 'failure'
 >;
 
 export function maintenanceStatus(maintenance: Maintenance): MaintenanceStatus {
   const { phase, finished, alreadyCordoned, hasCordoned, pods, workloads, moves } = maintenance;
-  const { stranded, waitingFor, failure } = maintenance;
+  const { stranded, stopping, waitingFor, failure } = maintenance;
   return {
     phase,
     finished,
@@ -222,6 +238,7 @@ export function maintenanceStatus(maintenance: Maintenance): MaintenanceStatus {
     workloads,
     moves,
     stranded,
+    stopping,
     waitingFor,
     failure,
   };

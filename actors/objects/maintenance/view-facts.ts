@@ -22,5 +22,12 @@ export const viewFacts = (view: ObjectView): Omit<ClusterFacts, 'mayMark' | 'unp
   podsOn: (node) => view.podsOnNode(node),
   podsOf: (workload) => podsOf(view, workload),
   deployment: ({ namespace, name }) => view.get('Deployment', namespace, name),
+  hostsOf: (namespace) => [
+    ...new Set(
+      view
+        .list('Ingress', namespace)
+        .flatMap(({ spec }) => (spec?.rules ?? []).flatMap(({ host }) => host ?? [])),
+    ),
+  ],
   claim: ({ namespace, name }) => view.get('PersistentVolumeClaim', namespace, name),
 });

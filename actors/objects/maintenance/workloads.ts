@@ -42,7 +42,7 @@ export const isServing = (pod: Pod): boolean => isPodLive(pod) && isPodReady(pod
 export const readyCount = (pods: readonly Pod[], { kind }: Workload): number =>
   kind === 'Job' ? 0 : pods.filter(isServing).length;
 
-const isShared = (claim: PersistentVolumeClaim | undefined): boolean =>
+export const isShared = (claim: PersistentVolumeClaim | undefined): boolean =>
   claim?.spec?.accessModes?.every((mode) => mode.endsWith('Many')) === true;
 
 /** Whether a second pod may run beside this one. */

@@ -6,7 +6,8 @@ import { isPodTerminal } from '../../kinds/pod/pod-status.ts';
 import type { ObjectView } from '../objects.ts';
 import { samplePods } from '../replication/sample-pods.ts';
 import { claimNamesOf } from './volume-claims.ts';
-import { MOVE_LABEL } from './volume-moves.ts';
+import { MOVE_LABEL, isAuxiliaryClaim } from './volume-moves.ts';
+import { COMPOSE_PROJECT_LABEL } from '../../kinds/pod/compose-pod.ts';
 
 type View = Pick<ObjectView, 'list' | 'podsMarked'>;
 type Pod = Stored<'Pod'>;
@@ -56,12 +57,37 @@ export function relatedClaims(
   return [...related];
 }
 
+/** The claims of the Compose project that has this one, including it. Empty for a claim of no project. */
+export function projectClaims(
+  view: Pick<ObjectView, 'get' | 'list'>,
+  namespace: string,
+  claim: string,
+): readonly string[] {
+  const projectOf = (name: string): string | undefined =>
+    view.get('PersistentVolumeClaim', namespace, name)?.metadata.labels?.[COMPOSE_PROJECT_LABEL];
+  const project = projectOf(claim);
+  return view
+    .list('PersistentVolumeClaim', namespace)
+    .filter(
+      (one) =>
+        project !== undefined && !isAuxiliaryClaim(one) && projectOf(one.metadata.name) === project,
+    )
+    .map(({ metadata }) => metadata.name);
+}
+
+/** A move waits for such a pod to end, since it may start at any time. */
+export function isScheduledRun(view: Pick<ObjectView, 'getByUid'>, pod: Pod): boolean {
+  const job = view.getByUid('Job', controllerOf(pod)?.uid ?? '');
+  return job !== undefined && controllerOf(job)?.kind === 'CronJob';
+}
+
 /** Why the pods cannot be stopped and started again; undefined if they can. */
 export function restartObstacle(pods: readonly Pod[]): string | undefined {
-  const pod = pods.find(
-    (one) =>
-      one.metadata.deletionTimestamp === undefined && (controllerOf(one)?.kind ?? 'Job') === 'Job',
-  );
+  const pod = pods.find((one) => {
+    const kind = controllerOf(one)?.kind;
+    const isLost = kind === undefined || (kind === 'Job' && one.spec?.nodeName !== undefined);
+    return isLost && one.metadata.deletionTimestamp === undefined;
+  });
   return (
     pod &&
     `pod ${pod.metadata.name} uses it, and nothing would start that pod again: let it finish, or delete it`

@@ -26,7 +26,7 @@ import type { OpenedParts } from '../../resources/peer-parts.ts';
 import { supervision } from '../supervision.ts';
 import { requestReports } from '../../resources/ingress/request-reports.ts';
 import { ingressSettings } from '../../resources/ingress/settings-resource.ts';
-import { createFailedRequestLog } from './failed-request-log.ts';
+import { createFailedRequestLog, createAccessLog } from './request-logs.ts';
 
 /** Finds the network policies that keep the proxy from the pods of an Ingress. */
 export const proxyPolicyProblems =
@@ -57,8 +57,10 @@ export const ingressFeature: Feature = {
   start: ({ options, ports, parts, node, holds }) => {
     const sendRequest = ports.api.requestProxy;
     const ingress = node && spawnIngress(options.name, parts, node, { holds, sendRequest });
-    if (node?.logs?.isKept === true)
+    if (node?.logs?.isKept === true) {
       node.proxy?.onFailures?.(createFailedRequestLog(parts.objects.view, node.logs));
+      node.proxy?.onRequests?.(createAccessLog(parts.objects.view, node.logs));
+    }
     if (ingress !== undefined)
       holds.attach('ingress', (done) => ingress.tell({ type: 'flush', done }));
     return {

@@ -21,13 +21,20 @@ import { createHoldTable, type HoldTable } from '../../node/ingress/holds/hold-t
 import { createLocalPods } from '../../node/ingress/holds/local-pods.ts';
 import { createServedProxy, type ServedProxy } from '../../node/ingress/holds/served-proxy.ts';
 import { coordinateStop } from '../../node/ingress/holds/stop-coordinator.ts';
-import { clientsOf, planStop, servicesOfPod } from '../../node/ingress/holds/stop-plan.ts';
+import {
+  clientsOf,
+  planStop,
+  servicesOfPod,
+  drainTimeoutMs,
+} from '../../node/ingress/holds/stop-plan.ts';
 import { createRemoteZones } from '../../node/routing/federation/remote-zones.ts';
 import { otherZonesOf } from '../../objects/replication/spread-budget.ts';
 import type { PeerParts } from '../../resources/peer-parts.ts';
 import type { PeerPorts } from '../peer-ports.ts';
+import { createCutRequests } from '../../node/ingress/holds/cut-requests.ts';
+import { awaitDependents, dependentPods } from '../../node/containers/stop-order.ts';
 
-/** How long a full peer may take beyond the pod's grace period. */
+/** How long a full peer may take beyond the pod's drain. */
 const STOP_TIMEOUT_MS = 10_000;
 
 type Pod = Stored<'Pod'>;
@@ -58,12 +65,24 @@ export function openRequestHolds(node: string, ports: PeerPorts, parts: PeerPart
     listeningPorts: work?.driver.listeningPorts,
   });
   const sendRequest = ports.api.requestProxy;
-  const answer = createHoldAgent({ ...sources, node, proxy, table, pods, sendRequest, clock });
+  const cuts = createCutRequests(clock);
+  const answer = createHoldAgent({
+    ...sources,
+    node,
+    proxy,
+    table,
+    pods,
+    cuts,
+    sendRequest,
+    clock,
+  });
   const broadcast = createBroadcast({ mesh, federation, records: store.view, answer, clock });
   const closing = new AbortController();
   const coordinator = {
     ...sources,
     send: broadcast.toAllZones,
+    routes: proxy.routes,
+    onCut: cuts.add,
     clock,
     random,
     signal: closing.signal,
@@ -84,11 +103,32 @@ export function openRequestHolds(node: string, ports: PeerPorts, parts: PeerPart
     return true;
   }
 
-  async function stopThroughFullPeer({ metadata }: Pod, pod: StoppingPod): Promise<boolean> {
-    const withinMs = (metadata.deletionGracePeriodSeconds ?? 0) * 1_000 + STOP_TIMEOUT_MS;
+  async function stopThroughFullPeer(deleted: Pod, pod: StoppingPod): Promise<boolean> {
+    const withinMs = drainTimeoutMs(view, deleted, proxy.routes()) + STOP_TIMEOUT_MS;
     const request = { ask: { step: 'stop', pod }, answer: stopResponse, withinMs };
     const response = await requestFromPeer({ mesh, clock }, fullPeer?.peer() ?? '', request);
     return response.ok && response.value.isDrained;
+  }
+
+  function drainRequests(pod: Pod): Promise<boolean> | undefined {
+    const { namespace, uid } = pod.metadata;
+    if (pods.isRestarted(uid)) return Promise.resolve(true);
+    const services = servicesOfPod(view, pod).map(({ metadata }) => metadata.name);
+    if (services.length === 0) return undefined;
+    const hasRoutes = proxy.sectionsOf(namespace).length > 0;
+    if (!hasRoutes && clientsOf(view, namespace, services).length === 0) return undefined;
+    const stopping = {
+      uid,
+      hasRoutes,
+      isRouted: proxy.sectionsOf(namespace, services).length > 0,
+    };
+    if (fullPeer === undefined && planStop(sources, pod, stopping) === undefined) return undefined;
+    return pods.portsOf(uid).then((found) =>
+      (fullPeer === undefined ? stop : stopThroughFullPeer)(pod, {
+        ...stopping,
+        ...(found && { ports: found }),
+      }),
+    );
   }
 
   async function answerPeer(peer: string, header: unknown): Promise<unknown> {
@@ -119,27 +159,10 @@ export function openRequestHolds(node: string, ports: PeerPorts, parts: PeerPart
     show: proxy.show,
     isCoordinating: () => coordinated.size > 0,
     send: broadcast.toAllZones,
-    drain: (pod) => {
-      const { namespace, uid } = pod.metadata;
-      if (pods.isRestarted(uid)) return Promise.resolve(true);
-      const services = servicesOfPod(view, pod).map(({ metadata }) => metadata.name);
-      if (services.length === 0) return undefined;
-      const hasRoutes = proxy.sectionsOf(namespace).length > 0;
-      if (!hasRoutes && clientsOf(view, namespace, services).length === 0) return undefined;
-      const stopping = {
-        uid,
-        hasRoutes,
-        isRouted: proxy.sectionsOf(namespace, services).length > 0,
-      };
-      if (fullPeer === undefined && planStop(sources, pod, stopping) === undefined)
-        return undefined;
-      return pods.portsOf(uid).then((found) =>
-        (fullPeer === undefined ? stop : stopThroughFullPeer)(pod, {
-          ...stopping,
-          ...(found && { ports: found }),
-        }),
-      );
-    },
+    drain: (pod) =>
+      dependentPods(view, pod).length === 0
+        ? drainRequests(pod)
+        : awaitDependents(view, pod, clock).then(async () => (await drainRequests(pod)) ?? false),
     answerZone: async (zone, header) => {
       const isShared = (namespace: string): boolean =>
         otherZonesOf(store.view, namespace).includes(zone);

@@ -33,6 +33,7 @@ function holdReportOf(
       unanswered: sum('unanswered'),
       hasExpired: pauses.some(({ hasExpired }) => hasExpired),
       backends: [...new Set(pauses.flatMap(({ backends }) => backends))].sort(),
+      cut: pauses.flatMap(({ cut }) => cut ?? []),
       missing,
     },
   };
@@ -46,7 +47,7 @@ const holdReports = (send: Send): ExtraResource => ({
   kind: 'HoldReport',
   description:
     'For each namespace, how many requests have waited during planned stops in all zones, how long, and how many have ' +
-    `failed. \`sinceSeconds\` is the period, by default ${DEFAULT_SINCE_SECONDS}. A peer forgets its counts when it restarts.`,
+    `failed or were cut off. \`sinceSeconds\` is the period, by default ${DEFAULT_SINCE_SECONDS}. A peer forgets its counts when it restarts.`,
   namespaced: true,
   verbs: ['list'],
   handler: async ({ namespace, query }) => {

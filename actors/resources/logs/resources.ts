@@ -13,6 +13,7 @@ import type { NodeLine } from '../../node/logs/merged-results.ts';
 import type { UserAction } from '../../objects/store/write-origin.ts';
 import type { ObjectView } from '../../objects/objects.ts';
 import { timeText } from '../extra-replies.ts';
+import { isAccessLog } from '../../node/logs/pod-record.ts';
 
 /**
  * The limit on namespaces in a query. A query lists the namespaces that the user may read, unless the user may read
@@ -137,7 +138,7 @@ function* documents(
 ): Generator<string> {
   const gone = new Map<string, boolean>();
   const isGone = ({ podUid }: NodeLine): boolean => {
-    if (what !== 'logs') return false;
+    if (what !== 'logs' || isAccessLog(podUid)) return false;
     return gone.getOrInsertComputed(podUid, () => view.getByUid('Pod', podUid) === undefined);
   };
   for (const line of lines) {

@@ -72,6 +72,7 @@ function covers(maintenance: Maintenance, spec: MaintenanceSpec): boolean {
   const optionsOf = ({
     machines: _machines,
     timeoutSeconds: _timeout,
+    stopsSites: _consent,
     ...options
   }: MaintenanceSpec): object =>
     Object.fromEntries(Object.entries(options).filter(([, value]) => value !== false));
@@ -79,8 +80,12 @@ function covers(maintenance: Maintenance, spec: MaintenanceSpec): boolean {
   const remaining = new Set(remainingMachines(maintenance));
   const isSameSet =
     new Set(spec.machines).size === all.size && spec.machines.every((name) => all.has(name));
+  // A reboot asks about the volumes only after its first request.
+  const isUndecided =
+    spec.type === 'reboot' && (spec.movesVolumes ?? spec.stopsSites) === undefined;
+  const running = isUndecided ? { ...maintenance.spec, movesVolumes: false } : maintenance.spec;
   return (
-    sameJson(optionsOf(spec), optionsOf(maintenance.spec)) &&
+    sameJson(optionsOf(spec), optionsOf(running)) &&
     (isSameSet || spec.machines.every((name) => remaining.has(name)))
   );
 }

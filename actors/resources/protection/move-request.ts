@@ -16,6 +16,8 @@ import {
   expectedUsers,
   relatedClaims,
   restartObstacle,
+  projectClaims,
+  isScheduledRun,
 } from '../../objects/storage/claim-users.ts';
 import { GEO_PROVISIONER } from '../../objects/storage/geo-volumes.ts';
 import { holderPod } from '../../objects/storage/holder-pod.ts';
@@ -229,7 +231,9 @@ function planOnOneNode(
     const object = targetClaim({ id }, get(name), className, 0);
     const why =
       claimObstacle(sources, get(name), className) ??
-      restartObstacle(claimUsers(view, namespace, [name])) ??
+      restartObstacle(
+        claimUsers(view, namespace, [name]).filter((pod) => !isScheduledRun(view, pod)),
+      ) ??
       quotaRefusal(view, namespace, { kind: 'PersistentVolumeClaim', object })?.message;
     if (why !== undefined) return invalid(`cannot move the claim ${name}: ${why}`);
   }
@@ -335,11 +339,18 @@ export function planRequest(
     machines(name).length > 0 &&
     !machines(name).includes(spec.node ?? '') &&
     !isEphemeral(get(name)!);
-  const elsewhere = planOnOneNode(
-    sources,
-    request,
-    relatedClaims(view, namespace, asked, follows),
-    (node) => (spec.node === undefined ? node !== here : node === spec.node),
+  const planFor = (names: readonly string[]): Result<PlannedMove> =>
+    planOnOneNode(sources, request, names, (node) =>
+      spec.node === undefined ? node !== here : node === spec.node,
+    );
+  // Without a named machine, the volumes of a Compose project stay together if they can.
+  const companions = projectClaims(view, namespace, asked[0]!).filter(
+    (name) => spec.node === undefined && isSameClass && machines(name).join() === here,
   );
+  const related = relatedClaims(view, namespace, asked, follows);
+  const all = relatedClaims(view, namespace, [...related, ...companions], follows);
+  const together =
+    all.length > related.length && all.length <= CLAIMS_LIMIT ? planFor(all) : undefined;
+  const elsewhere = together?.ok === true ? together : planFor(related);
   return elsewhere.ok ? elsewhere : (inPlace ?? elsewhere);
 }

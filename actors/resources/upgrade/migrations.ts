@@ -9,6 +9,7 @@ import { firewallMigration } from '../../node/health/firewall-exceptions.ts';
 import { replicaEncryptionMigration } from '../../node/routing/pod-network/replica-encryption.ts';
 import { imageOwnersMigration } from '../../objects/images/loaded-images.ts';
 import { namedZonesMigration } from '../../objects/federation/named-zones.ts';
+import { hostnamesMigration } from '../../zone/replication/replica-set/lasting-hostname.ts';
 
 export const MIGRATIONS: readonly Migration[] = [
   backupPauseMigration,
@@ -19,4 +20,5 @@ export const MIGRATIONS: readonly Migration[] = [
   replicaEncryptionMigration,
   imageOwnersMigration,
   namedZonesMigration,
+  hostnamesMigration,
 ];

@@ -140,8 +140,10 @@ function createHost(
         ...viewFacts(objects.view),
         // A mark is written with the rights of the duty, and evictions with those of the user.
         mayMark: (pod) => maintenance.spec.type === 'leave' || mayEvict(maintenance.user, pod),
-        unplaceable: (pods) =>
-          tryPlacement({ pods }).flatMap(({ pod, node }) => (node === undefined ? pod : [])),
+        unplaceable: (pods, own) =>
+          tryPlacement({ pods, isUsable: (name) => name !== own }).flatMap(({ pod, node }) =>
+            node === undefined ? pod : [],
+          ),
         otherWork: otherWork(records, maintenance),
         departing: departingBefore(records, maintenance),
         departure: departureOf(maintenance),

@@ -74,26 +74,33 @@ const FIRST_DOCKER_WITHOUT_BUILDKIT = 23;
 const OUTPUT_LIMIT = 16 * 1_024;
 const SHOWN_LINES = 30;
 
+interface FoundBackend {
+  readonly backend: BuildBackend;
+  /** Podman is the client of a service, as on macOS. That can write no file here, and cannot reach this loopback address. */
+  readonly isRemote?: boolean;
+}
+
 /** Throws the reason why the program cannot build. */
-async function probeBackend(terminal: Terminal, program: string): Promise<BuildBackend> {
+async function probeBackend(terminal: Terminal, program: string): Promise<FoundBackend> {
   const { environment: env, interrupted: signal } = terminal;
   const ask = async (...args: readonly string[]): Promise<string> => {
     const ran = await runProgram(program, args, { env, signal, timeoutMs: PROBE_TIMEOUT_MS });
     if (ran.ok) return ran.value;
     throw ran.error.code === 'not-found' ? new Error('not installed') : ran.error;
   };
-  if (program !== 'docker') {
-    await ask('info');
-    return program as BuildBackend;
-  }
+  const podman = async (): Promise<FoundBackend> => ({
+    backend: 'podman',
+    isRemote: /^\s*serviceIsRemote: true$/m.test(await ask('info')),
+  });
+  if (program === 'podman') return podman();
+  if (program === 'buildah') return ask('info').then(() => ({ backend: 'buildah' }));
   // This fails if the client cannot reach an engine.
   const version = await ask('version', '--format={{.Client.Version}}');
   const buildx = await ask('buildx', 'version').catch(() => undefined);
   // The package podman-docker installs Podman under the name `docker`.
-  if (buildx !== undefined) return buildx.startsWith('buildah') ? 'podman' : 'buildx';
-  return parseInt(version, 10) < FIRST_DOCKER_WITHOUT_BUILDKIT
-    ? 'docker-buildkit'
-    : 'docker-legacy';
+  if (buildx !== undefined) return buildx.startsWith('buildah') ? podman() : { backend: 'buildx' };
+  const hasBuildKit = parseInt(version, 10) < FIRST_DOCKER_WITHOUT_BUILDKIT;
+  return { backend: hasBuildKit ? 'docker-buildkit' : 'docker-legacy' };
 }
 
 export interface BuilderPorts extends CommandPorts {
@@ -207,7 +214,11 @@ function earlierImageOf({ blobs }: BuildContents): BuiltImage {
   return { names: [], digest: digest!, blobs: [], omitted: blobs, layers, config: undefined };
 }
 
-function createBuilder(terminal: Terminal, program: string, backend: BuildBackend): Builder {
+function createBuilder(
+  terminal: Terminal,
+  program: string,
+  { backend, isRemote }: FoundBackend,
+): Builder {
   /** Returns the builder's ID of the image. */
   async function buildPlatform(
     request: BuildRequest,
@@ -251,7 +262,7 @@ function createBuilder(terminal: Terminal, program: string, backend: BuildBacken
     const name = localName(tag);
     const run: RunBuilder = (words) =>
       runShown(terminal, program, words, {}, `${program} failed to export ${tag}.`);
-    if (isDocker(backend)) return exportBySave(run, name, target, terminal.interrupted);
+    if (isDocker(backend) || isRemote) return exportBySave(run, name, target, terminal.interrupted);
     const runQuietly: RunBuilder = async (words) => {
       const ran = await runProgram(program, words, {
         env: terminal.environment,
@@ -259,7 +270,6 @@ function createBuilder(terminal: Terminal, program: string, backend: BuildBacken
       });
       if (!ran.ok) throw ran.error;
     };
-    // A builder in a virtual machine cannot reach this computer's loopback address.
     const partial =
       earlier === undefined || imageId === undefined
         ? undefined

@@ -169,7 +169,12 @@ async function runEarlierJobs(invocation: InProject, wanted: OneOffRun): Promise
     const exitCode = await runOneOff(
       await invocation.session(),
       { objects, terminal },
-      { ...wanted, ...plain, project: projectOf(invocation, [key]), key },
+      {
+        ...wanted,
+        ...plain,
+        project: projectOf(invocation, [key], { storedVariables: project.envFiles?.stored ?? {} }),
+        key,
+      },
     );
     if (exitCode !== 0)
       throw refused(`${wanted.key} was not run: the job ${key} exited with ${exitCode}.`);

@@ -1,7 +1,7 @@
 // `skein compose pull`, `history` and `rollback`: move a project to newer images, and back to an earlier version.
 
 import { inDeployedProject, inProject, selectionFlags } from '../service-flags.ts';
-import { connectProject, projectFlags, projectOf } from '../project-flags.ts';
+import { projectFlags } from '../project-flags.ts';
 import { formatTable } from '../../output/table.ts';
 import type { Command } from '../../shell/command.ts';
 import { agoText } from '../../shell/ages.ts';
@@ -13,6 +13,7 @@ import { rollBackProject } from '../deploy/rollback-project.ts';
 import { imagesText } from '../deploy/version-text.ts';
 import { versionsOf } from '../deploy/versions.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
+import { connectWithVariables } from '../variables/variable-flags.ts';
 
 const pull: Command = {
   name: 'compose pull',
@@ -81,8 +82,7 @@ const rollback: Command = {
         `${args.positionals.join(' ')} is not a number from \`skein compose history\`. For one service, use \`skein rollout undo\`.`,
       );
     const timeoutMs = timeoutOf(invocation);
-    const project = projectOf(invocation, []);
-    const objects = await connectProject(invocation, project.model);
+    const { project, objects } = await connectWithVariables(invocation, [], { prefersLocal: true });
     await rollBackProject(
       { objects, terminal },
       {

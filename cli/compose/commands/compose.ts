@@ -12,10 +12,12 @@ import { printFound } from '../../workloads/logs/print-logs.ts';
 import type { LogOptions } from '../../workloads/logs/requested-logs.ts';
 import { followLogs } from '../../workloads/logs/follow-logs.ts';
 import { codedWarningLine } from '../../shell/warnings.ts';
+import { searchFlags, searchOptionsOf } from '../../workloads/logs/search-flags.ts';
+import { isSearch } from '../../workloads/logs/requested-logs.ts';
 
 export const composeLogsCommand: Command = {
   name: 'compose logs',
-  summary: 'Print the logs of all replicas of the services',
+  summary: 'Print or search the logs of all replicas of the services',
   usage: '[SERVICE…]',
   flags: {
     ...selectionFlags,
@@ -27,11 +29,16 @@ export const composeLogsCommand: Command = {
     follow: { short: 'f', help: 'follow the log' },
     tail: { value: 'N', help: 'only the last N lines in total, or of each pod with -f' },
     since: { value: 'TIME', help: 'only lines newer than TIME: 30s, 5m, 2h' },
+    ...searchFlags,
     timestamps: { short: 't', help: 'with the time of each line' },
   },
   asksPeer: true,
   outputPolicy: 'end',
-  examples: ['skein compose logs -f', 'skein compose logs --tail 100 web'],
+  examples: [
+    'skein compose logs -f',
+    'skein compose logs --tail 100 web',
+    'skein compose logs --grep /checkout',
+  ],
   run: inDeployedProject(async (invocation) => {
     const { args, terminal, project, keys } = invocation;
     const since = args.text('since');
@@ -41,11 +48,13 @@ export const composeLogsCommand: Command = {
       timestamps: args.isSet('timestamps'),
       tailLines: isWholeLog ? undefined : args.count('tail'),
       since: since === 'all' ? undefined : since,
+      ...searchOptionsOf(args),
     };
     const session = await invocation.session();
     if (args.isSet('follow') === true) return followLogs(session, terminal, options);
     // The search merges the lines of all pods by time, and names the pod of each.
-    await printFound(session, terminal, options);
+    const found = await printFound(session, terminal, options);
+    if (found === 0 && isSearch(options)) terminal.err('No matching lines.\n');
   }),
 };
 

@@ -20,7 +20,7 @@ import {
   optionalProjectOf,
   projectFlags,
   projectNamespace,
-  projectOf,
+  projectHeadOf,
 } from '../project-flags.ts';
 import {
   CREDENTIAL_VARIABLE,
@@ -54,8 +54,8 @@ function credentialIdOf(
   const named = args.text('project-name') ?? args.text('namespace');
   const project =
     named === undefined
-      ? projectOf(invocation, []).model
-      : (optionalProjectOf(invocation)?.model ?? { name: named });
+      ? projectHeadOf(invocation)
+      : (optionalProjectOf(invocation) ?? { name: named });
   return {
     name,
     context: destinationOf(project).context,

@@ -20,7 +20,6 @@ import {
   projectManifests,
 } from '../deploy/deploy-project.ts';
 import { withEarlyBuild } from '../deploy/early-build.ts';
-import type { ProjectContext } from '../deploy/project-objects.ts';
 import { draftOf } from '../deploy/translation.ts';
 import { builderFlag, registryAuthFlag, timeoutFlag, timeoutOf } from '../deploy-flags.ts';
 import { connectDeployedProject } from '../deployed-project-flags.ts';
@@ -28,6 +27,8 @@ import { undeployProject } from '../deploy/undeploy-project.ts';
 import { checkStopTimeout, stopTimeoutFlag } from '../stop-timeout.ts';
 import { unneeded } from '../service-flags.ts';
 import { expectNoArguments } from '../../shell/argument-checks.ts';
+import { mountSetting } from '../translate/extension.ts';
+import { connectWithVariables } from '../variables/variable-flags.ts';
 
 const PULL_POLICIES = ['always', 'missing', 'never'];
 
@@ -67,14 +68,17 @@ async function deploy(invocation: Invocation, prefersBuild: boolean): Promise<vo
     format === undefined
       ? invocation.terminal
       : { ...invocation.terminal, out: invocation.terminal.err };
-  const project = projectOf(invocation);
   const timeoutMs = timeoutOf(invocation);
   const policy = args.text('pull');
   if (policy !== undefined && !PULL_POLICIES.includes(policy))
     throw wrongUsage(`--pull ${policy} is not one of ${PULL_POLICIES.join(', ')}.`);
+  const silent = { ...terminal, err: (): void => undefined };
+  const { project, objects } = await connectWithVariables(invocation, args.positionals, {
+    check: (local) => void draftOf(silent, local, projectNamespace(invocation, local.model)),
+  });
   const options: DeployOptions = {
     project,
-    draft: draftOf(terminal, project, projectNamespace(invocation, project.model)),
+    draft: draftOf(terminal, project, objects.namespace),
     policy,
     passesLogins: args.isSet('with-registry-auth') === true,
     timeoutMs,
@@ -86,17 +90,13 @@ async function deploy(invocation: Invocation, prefersBuild: boolean): Promise<vo
     allowsEmptyVolumes:
       args.isSet('empty-volumes') === true || args.isSet('delete-volumes') === true,
   };
-  const connect = async (): Promise<ProjectContext> => ({
-    objects: await connectProject(invocation, project.model),
-    terminal,
-  });
-  if (args.isSet('dry-run') === true) return previewDeployment(await connect(), options);
+  if (args.isSet('dry-run') === true) return previewDeployment({ objects, terminal }, options);
   const session = await projectSession(invocation, project.model);
   const result = await withEarlyBuild(
     { client: session.client, terminal },
     options,
     args.text('builder'),
-    async (getBuilder) => deployProject(session, await connect(), options, getBuilder),
+    (getBuilder) => deployProject(session, { objects, terminal }, options, getBuilder),
   );
   if (format !== undefined) invocation.terminal.out(formatValue(result, format));
 }
@@ -114,10 +114,7 @@ async function undeploy(invocation: Invocation, deletesVolumes: boolean): Promis
       ? await connectDeployedProject(invocation)
       : {
           project: undefined,
-          objects: await connectProject(
-            invocation,
-            optionalProjectOf(invocation)?.model ?? { name },
-          ),
+          objects: await connectProject(invocation, optionalProjectOf(invocation) ?? { name }),
         };
   await checkStopTimeout(args, objects);
   const { services, claims } = await undeployProject(
@@ -195,9 +192,20 @@ const up: Command = {
     detach: unneeded('d'),
     build: { help: 'build a service with both `image` and `build`, in place of pulling it' },
     wait: unneeded(),
+    'renew-anon-volumes': {
+      short: 'V',
+      help: 'refused with the way out: anonymous volumes keep their data',
+    },
   },
   examples: ['skein compose up -d'],
-  run: (invocation) => deploy(invocation, invocation.args.isSet('build') === true),
+  run: (invocation) => {
+    const { args } = invocation;
+    if (args.isSet('renew-anon-volumes') === true)
+      throw wrongUsage(
+        `--renew-anon-volumes is not supported, because an anonymous volume may hold a database. For a path that should start afresh in each container, set ${mountSetting('PATH', 'temporary')}. To empty one volume, import an empty folder with \`skein volumes import --replace\`.`,
+      );
+    return deploy(invocation, args.isSet('build') === true);
+  },
 };
 
 const down: Command = {

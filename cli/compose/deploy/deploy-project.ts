@@ -19,7 +19,7 @@ import { claimsAmong } from './removal.ts';
 import { printSummary, type ServiceResult } from './summary.ts';
 import { commitOf } from './version-text.ts';
 import { readVersions } from './versions.ts';
-import { confirmEmptyVolumes, replacedVolumes } from './volume-changes.ts';
+import { confirmEmptyVolumes, replacedVolumes, replacementText } from './volume-changes.ts';
 import type { ComposeProject } from '../project.ts';
 import type { Application, KubeObject } from '../translate/context.ts';
 import { manifestsOf } from '../translate/translate.ts';
@@ -34,6 +34,7 @@ import { finishProtection, prepareProtection } from './protection.ts';
 import { confirmRestarts, doubtfulRestarts, restartText } from './doubtful-restarts.ts';
 import { describeStep, summaryOf } from './plan.ts';
 import { warningLine } from '../../shell/warnings.ts';
+import { changeVariables, checkVariables, originOf } from '../variables/project-variables.ts';
 
 export interface DeployOptions extends PullOptions, Pick<ImageOptions, 'prefersBuild'> {
   /** The keys of the services that the user has named. A one-shot service among them runs again. */
@@ -125,6 +126,7 @@ export async function previewDeployment(
   { objects, terminal }: ProjectContext,
   options: DeployOptions,
 ): Promise<void> {
+  await checkVariables({ objects, terminal }, options.project, { isPreview: true });
   const { project, images } = await recordedImages(objects, options.project, options.prefersBuild);
   const translate = await clusterTranslator({ objects, terminal }, project, recreatedBy(options));
   const app = checked(terminal, translate({ project, images }));
@@ -133,13 +135,8 @@ export async function previewDeployment(
   for (const restart of doubtfulRestarts(app, { ...request, plan, reruns }))
     terminal.err(warningLine('dry-run', restartText(restart)));
   await warnOfErasure({ ...objects, terminal }, claimsAmong(objects, plan.obsolete));
-  for (const { service, path, claim, former } of replacedVolumes(app, plan))
-    terminal.err(
-      warningLine(
-        'dry-run',
-        `${service} would get the new, empty volume ${claim} at ${path}, and not its data in volume ${former}.`,
-      ),
-    );
+  for (const replaced of replacedVolumes(app, plan))
+    terminal.err(warningLine('dry-run', replacementText(replaced)));
   const built = builtServices(project);
   const unknown = pulledServices(project).filter((key) => !images.has(key));
   if (built.length > 0)
@@ -166,6 +163,7 @@ export async function deployProject(
   // The lock covers the upload, because the end of another deployment unloads the images that nothing uses yet.
   return withProjectLock(unlocked, terminal, async ({ objects, origin, setOrigin }) => {
     objects.prefetch();
+    const variables = await checkVariables({ objects, terminal }, project, { isPreview: false });
     const [translate, architectures] = await Promise.all([
       clusterTranslator({ objects, terminal }, project, recreatedBy(options), storeNameKey),
       architecturesOf(objects, draft.zones.length > 0),
@@ -182,13 +180,16 @@ export async function deployProject(
     const { plan, reruns, steps } = await showPlan(objects, app, request, terminal);
     const { directory } = project;
     if (!options.removesOrphans) await confirmRemoval(plan, app, { origin, directory }, terminal);
-    if (!options.allowsEmptyVolumes)
-      await confirmEmptyVolumes(replacedVolumes(app, plan), terminal);
+    const replaced = replacedVolumes(app, plan).filter(
+      ({ next }) => next !== undefined || !options.deletesVolumes,
+    );
+    if (!options.allowsEmptyVolumes) await confirmEmptyVolumes(replaced, terminal);
     await confirmRestarts(doubtfulRestarts(app, { ...request, plan, reruns }), terminal);
     await confirmErasure({ ...objects, terminal }, claimsAmong(objects, plan.obsolete));
     const rollout = { objects, app, plan, reruns, terminal, timeoutMs };
     // A deployment from another folder that fails has replaced nothing, so a second attempt is checked again.
     setOrigin(origin ?? directory);
+    await changeVariables(objects, variables, originOf(project));
     await forgetBuilds(
       objects,
       app.services.map(({ key }) => key),

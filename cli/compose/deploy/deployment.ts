@@ -17,6 +17,7 @@ import {
   planText,
   type Plan,
   type PlanStep,
+  serviceNameOf,
 } from './plan.ts';
 import { checkPorts } from './port-check.ts';
 import type { ProjectObjects } from './project-objects.ts';
@@ -30,6 +31,7 @@ import { manifestsOf, objectsOfService } from '../translate/translate.ts';
 import { readClusterRoutes } from './cluster-routes.ts';
 import { recordInputs } from './service-inputs.ts';
 import { warningLine } from '../../shell/warnings.ts';
+import { stopInOrder } from './ordered-stop.ts';
 
 /** A user whose role is bound in the namespace may not read the Namespace itself. */
 export const hasNamespace = (objects: ProjectObjects): Promise<boolean> =>
@@ -135,6 +137,10 @@ export async function carryOut(
     );
   });
   const remaining = [...app.services.map(({ name }) => name), ...app.inactiveServices];
+  await stopInOrder(
+    rollout,
+    plan.obsolete.filter((object) => !remaining.includes(serviceNameOf(object))),
+  );
   await removeObsolete(objects, plan.obsolete, remaining);
   return checks;
 }

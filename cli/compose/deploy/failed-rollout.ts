@@ -2,7 +2,7 @@
 
 import type { AppService, KubeObject } from '../translate/context.ts';
 import { idOf } from '../translate/translate.ts';
-import { revisionOf, templateOf, writesData } from '../translate/pod-template.ts';
+import { revisionOf, templateOf } from '../translate/pod-template.ts';
 import { isChanged, isUpload, serviceNameOf } from './plan.ts';
 import { hasRolledOut, isComplete } from './progress.ts';
 import { lastAppliedOf } from './project-objects.ts';
@@ -11,6 +11,9 @@ import { cleanUp } from '../../client/waiting.ts';
 import { waitOptionally } from './optional-wait.ts';
 import { pausedWorkload } from './release-gate.ts';
 import type { Rollout, RunningRollout, Tracked } from './rollout-state.ts';
+import { ownsData } from './own-data.ts';
+import { listFindings } from '../../client/findings.ts';
+import { findingText } from '../../output/finding-text.ts';
 
 const ROLLBACK_TIMEOUT_MS = 60_000;
 
@@ -21,7 +24,7 @@ type Restored = Pick<AppService, 'key' | 'workload'>;
  * then no state to return to.
  */
 function lastGood(
-  { plan, recorded }: RunningRollout,
+  { app, plan, recorded }: RunningRollout,
   { name, workload }: AppService,
 ): AppService | undefined {
   const good = recorded.find(
@@ -32,13 +35,21 @@ function lastGood(
   if (good === undefined || live === undefined || applied === undefined || workload.kind === 'Job')
     return undefined;
   if (revisionOf(applied) === revisionOf(good.workload)) return undefined;
-  return writesData(live) && hasRolledOut(live) ? undefined : good;
+  return ownsData(live, app) && hasRolledOut(live) ? undefined : good;
 }
 
-/** A service that has become ready with a volume stays, because the old version may not read what the new one wrote. */
-function keepsNewVersion({ name, workload }: AppService, tracked: Tracked): boolean {
+/**
+ * A service that has served with data of its own stays, because the old version may not read what the new one wrote. So
+ * does one that runs without answering, as it may be converting its data.
+ */
+function keepsNewVersion(
+  { app }: Rollout,
+  { name, workload }: AppService,
+  tracked: Tracked,
+): boolean {
   const { progress, hasServed = false } = tracked.get(name) ?? {};
-  return (progress?.state === 'ready' || hasServed) && writesData(workload);
+  const isSilent = progress?.state === 'failed' && progress.isSilent === true;
+  return (progress?.state === 'ready' || hasServed || isSilent) && ownsData(workload, app);
 }
 
 /** Restores what ran before, and returns the restored services. */
@@ -68,7 +79,7 @@ async function rollBack(rollout: RunningRollout, tracked: Tracked): Promise<read
     const { name, workload, prerequisites } = service;
     const own = tracked.get(name);
     const state = own?.progress.state;
-    if (keepsNewVersion(service, tracked) || final.has(idOf(workload))) continue;
+    if (keepsNewVersion(rollout, service, tracked) || final.has(idOf(workload))) continue;
     if (own !== undefined) own.isGated = false;
     const good = lastGood(rollout, service);
     if (good !== undefined) {
@@ -129,9 +140,15 @@ export async function handleFailure(
   const { failureAction = 'rollback' } = service.update ?? {};
   const next = 'Deploy a fix, or run `skein compose rollback`.';
   if (failureAction === 'rollback') {
-    const stays = keepsNewVersion(service, tracked)
-      ? ` Its new version stays, because the old one may not read its volume. ${next}`
-      : '';
+    const { app, plan } = rollout;
+    const staying = app.services
+      .filter((one) => keepsNewVersion(rollout, one, tracked))
+      .filter(({ workload }) => workload.kind !== 'Job' && plan.live.has(idOf(workload)))
+      .filter((one) => one === service || isChanged(plan, one.workload));
+    const stays =
+      staying.length === 0
+        ? ''
+        : ` The new version of ${staying.map(({ key }) => key).join(', ')} stays, because the old one may not read its volume. ${next}`;
     return (await rollbackText(rollout, await rollBack(rollout, tracked))) + stays;
   }
   const own = tracked.get(service.name);
@@ -140,4 +157,24 @@ export async function handleFailure(
     own.isGated = false;
   }
   return ` Nothing was rolled back, because of \`failure_action: ${failureAction}\`. ${next}`;
+}
+
+/** The diagnoser's findings, which must be read while the failed pods exist. */
+export async function diagnosisOf({ objects }: Rollout, { workload }: AppService): Promise<string> {
+  const query = { about: idOf(workload), starting: 'true' };
+  const findings = await listFindings(objects.client, objects.namespace, query).catch(() => []);
+  // The failures of a Service's requests are in the result of the check, and may be those of an earlier fault.
+  return findings
+    .filter(({ status }) => status.subject.kind !== 'Service')
+    .map(({ metadata, status }) => {
+      // The next deployment would undo a change to the objects, and the rollback renumbers their revisions.
+      const remedies = status.remedies.filter(
+        ({ edit, request }) => edit === undefined && request?.method !== 'PATCH',
+      );
+      return findingText(
+        { metadata, status: { ...status, remedies } },
+        objects.client.clock.wallMs(),
+      );
+    })
+    .join('');
 }

@@ -21,7 +21,7 @@ const UNITS: Readonly<Record<string, number>> = {
   Ti: 2 ** 40,
 };
 
-function requestOf({ containers }: PodSpec, resource: string): number {
+export function requestOf({ containers }: PodSpec, resource: string): number {
   const [, count, unit = ''] =
     /^([\d.]+)(\w*)$/.exec(containers[0]!.resources?.requests?.[resource] ?? '0') ?? [];
   return Number(count) * (UNITS[unit] ?? 1);

@@ -3,7 +3,12 @@
 import type { KubeObject } from '../translate/context.ts';
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { rolloutProgress, type RolledKind } from '../../workloads/rollout/rollout-progress.ts';
-import { isPodCompleted, namespaceOfImage } from '../../../actors/index.ts';
+import {
+  isPodCompleted,
+  namespaceOfImage,
+  hasEndedUnexpectedly,
+  READY_ON_RESPONSE,
+} from '../../../actors/index.ts';
 import { hasCondition } from '../../client/common-fields.ts';
 import { visible } from '../../output/table.ts';
 
@@ -21,7 +26,13 @@ const FATAL =
 
 export type Progress =
   | { readonly state: 'pending' | 'started' | 'ready' }
-  | { readonly state: 'failed'; readonly reason: string; readonly isOverdue?: true };
+  | {
+      readonly state: 'failed';
+      readonly reason: string;
+      readonly isOverdue?: true;
+      /** It runs, and has answered no HTTP request. */
+      readonly isSilent?: true;
+    };
 
 export const hasFailed = (workload: KubeObject): boolean =>
   workload.kind === 'Job' && hasCondition(workload, 'Failed');
@@ -56,8 +67,10 @@ export interface Observation {
   readonly arePodsNew?: boolean;
 }
 
-export function podFailure({ status }: Pod, areDependenciesReady = true): string | undefined {
-  const { state, restartCount = 0 } = status?.containerStatuses?.[0] ?? {};
+export function podFailure(pod: Pod, areDependenciesReady = true): string | undefined {
+  if (hasEndedUnexpectedly(pod))
+    return 'it has exited with 0, and should keep running. If it is a task, set x-skein.job: true';
+  const { state, restartCount = 0 } = pod.status?.containerStatuses?.[0] ?? {};
   const { reason = '' } = state?.waiting ?? {};
   if (FATAL.test(reason)) return `its container cannot start (${reason})`;
   const isCrashing = restartCount >= RESTARTS_LIMIT && state?.running === undefined;
@@ -100,7 +113,15 @@ export function assessProgress(observation: Observation): Progress {
   )
     return { state: 'failed', reason: 'its pods are refused' };
   const isOverdue = workload.kind !== 'Job' && areDependenciesReady && stateAgeMs > readyTimeoutMs;
-  if (isOverdue && unready.some(isRunning))
+  const overdue = isOverdue ? unready.find(isRunning) : undefined;
+  if (overdue?.metadata?.annotations?.[READY_ON_RESPONSE] !== undefined)
+    return {
+      state: 'failed',
+      reason: `it has answered no HTTP request within ${Math.round(readyTimeoutMs / 1_000)} s. If it needs longer to start, give it a \`healthcheck\``,
+      isOverdue: true,
+      isSilent: true,
+    };
+  if (overdue !== undefined)
     return {
       state: 'failed',
       reason: `it is not healthy after ${Math.round(readyTimeoutMs / 1_000)} s`,
@@ -121,5 +142,7 @@ export const pullProgressOf = (pod: Pod | undefined): readonly string[] =>
   (pod?.status?.containerStatuses ?? []).flatMap(({ state }) => {
     const { reason, message } = state?.waiting ?? {};
     const isStarting = reason === 'ContainerCreating' || reason === 'PodInitializing';
-    return isStarting && message !== undefined ? visible(message) : [];
+    // A new claim is bound a moment after its first pod is placed.
+    const isNews = message?.endsWith('is not bound to a volume yet') === false;
+    return isStarting && isNews ? visible(message) : [];
   });

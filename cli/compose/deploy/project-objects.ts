@@ -95,7 +95,10 @@ export async function openProject(
       return await throughOutage(client, interrupted, () => applyManifest(client, placed, options));
     } catch (error) {
       const { exitCode, message, status } = asFailure(error);
-      throw new CommandFailure(exitCode, `${name}: ${message}`, status, error);
+      const remedy = message.includes('less than status.capacity')
+        ? `. A volume cannot shrink: set its x-skein.size to what \`skein get pvc -n ${namespace}\` shows.`
+        : '';
+      throw new CommandFailure(exitCode, `${name}: ${message}${remedy}`, status, error);
     }
   };
   const requests: ProjectRequests = {

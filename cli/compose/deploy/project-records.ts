@@ -4,7 +4,7 @@ import type { KubeObject } from '../translate/context.ts';
 import { objectName, RECORD_LABEL, selectorOf } from '../translate/names.ts';
 import type { ProjectObjects } from './project-objects.ts';
 
-type RecordType = 'images' | 'version' | 'inputs' | 'name-key' | 'registry-login';
+type RecordType = 'images' | 'version' | 'inputs' | 'name-key' | 'registry-login' | 'variables';
 
 /** Users who may only view a namespace can read its ConfigMaps. */
 const kindOf = (type: string | undefined): string =>

@@ -9,12 +9,18 @@ import { readOptionalFile } from './local-files.ts';
 import type { ProjectObjects } from './project-objects.ts';
 import { recordMetadata } from './project-records.ts';
 import { RECORD_LABEL } from '../translate/names.ts';
+import { refused } from '../../shell/failure.ts';
 
 const HELPER_TIMEOUT_MS = 60_000;
 const KEY = '.dockerconfigjson';
 
 const configSchema = z.object({
-  auths: z.record(z.string(), z.object({ auth: z.string().optional() })).default({}),
+  auths: z
+    .record(
+      z.string(),
+      z.object({ auth: z.string().optional(), identitytoken: z.string().optional() }),
+    )
+    .default({}),
   credHelpers: z.record(z.string(), z.string()).default({}),
   credsStore: z.string().optional(),
 });
@@ -45,6 +51,21 @@ export interface RegistryLogin {
   readonly auth: string;
 }
 
+/** With this user, a credential helper says that its secret is an identity token. */
+const TOKEN_USER = '<token>';
+/** Azure's registry takes an identity token as the password of this user. */
+const AZURE_TOKEN_USER = '00000000-0000-0000-0000-000000000000';
+
+/** A pull secret has only a user and a password. */
+function loginOf(server: string, user: string, secret: string): RegistryLogin {
+  if (user === TOKEN_USER && !/\.azurecr\.[a-z]+(\/|$)/.test(server))
+    throw refused(
+      `Your login for ${server} is an identity token, with which a cluster cannot pull. Log in with a user and an access token, or set x-skein.pull_secret.`,
+    );
+  const name = user === TOKEN_USER ? AZURE_TOKEN_USER : user;
+  return { server, auth: Buffer.from(`${name}:${secret}`).toString('base64') };
+}
+
 /** The user's login for the registry of this image. Asks the credential helper, if the configuration names one. */
 export async function findLogin(
   terminal: Terminal,
@@ -56,7 +77,7 @@ export async function findLogin(
     );
     if (server === undefined) continue;
     const helper = credHelpers[server] ?? credsStore;
-    const { auth } = auths[server] ?? {};
+    const { auth, identitytoken } = auths[server] ?? {};
     const ran =
       helper &&
       (await runProgram(`docker-credential-${helper}`, ['get'], {
@@ -66,8 +87,8 @@ export async function findLogin(
         signal: terminal.interrupted,
       }));
     const reply = ran && ran.ok ? parseJson(helperReply, ran.value) : undefined;
-    if (reply !== undefined)
-      return { server, auth: Buffer.from(`${reply.Username}:${reply.Secret}`).toString('base64') };
+    if (reply !== undefined) return loginOf(server, reply.Username, reply.Secret);
+    if (identitytoken) return loginOf(server, TOKEN_USER, identitytoken);
     if (auth) return { server, auth };
   }
   return undefined;

@@ -8,7 +8,7 @@ import { hasCondition } from '../../client/common-fields.ts';
 import { isForbidden } from '../../shell/failure.ts';
 import type { AppService, KubeObject } from '../translate/context.ts';
 import { REVISION_LABEL, SERVICE_LABEL } from '../translate/names.ts';
-import { revisionOf, writesData } from '../translate/pod-template.ts';
+import { revisionOf } from '../translate/pod-template.ts';
 import { idOf } from '../translate/translate.ts';
 import { isChanged, serviceNameOf, type Plan } from './plan.ts';
 import type { ProjectObjects } from './project-objects.ts';
@@ -21,12 +21,15 @@ import {
   type Verdict,
 } from './release-verdict.ts';
 import { createResponseCounts, type ResponseCounts, type Source } from './response-counts.ts';
+import { writesAlone } from './own-data.ts';
 
 /** How long the old pods stay beyond `monitor` without a verdict. */
 const GATE_SECONDS = 60;
 /** How long visitors' requests are counted: at least, and while the result is doubtful. */
 const WATCH_MS = 1_300;
 const DOUBT_TIMEOUT_MS = 10_000;
+/** How long a new version may answer nothing, although the old one does. The old pods must outlast it. */
+const SILENCE_TIMEOUT_MS = 30_000;
 /** Test requests are sent if the new version has had fewer responses than this after that time. */
 const LITTLE_TRAFFIC = { responses: 15, afterMs: 500 } as const;
 /** The first test requests must not delay a good deployment. If they raise a doubt, the next ones get more time. */
@@ -35,9 +38,9 @@ const SLOW_TESTS = { count: 20, timeoutMs: 10_000 } as const;
 /** An old version that stops first gets its only test requests before that. */
 const LAST_TESTS = { count: 40, timeoutMs: 700 } as const;
 /** A program may fail requests while it starts. It gets time if that harms no visitor, or if it cannot be rolled back. */
-const WARM_UP_MS = { withoutVisitors: 5_000, withVolume: 30_000 } as const;
+const WARM_UP_MS = { withoutVisitors: 5_000, loneWriter: 30_000 } as const;
 
-/** Stands for an old version that is gone. */
+/** Stands for an old version that is gone, or that has had no test request. */
 const FLAWLESS: Sample = { responses: CONCLUSIVE_RESPONSES, failures: 0 };
 
 const SOURCES: Readonly<Record<Source, string>> = {
@@ -137,20 +140,28 @@ function createResponseCheck(
     const isLast = elapsedMs - fromMs >= DOUBT_TIMEOUT_MS;
     const visitors = counts.compare('visitors', newPods);
     const tests = counts.compare('tests', newPods);
+    const tested = tests.old.responses === 0 ? { ...tests, old: FLAWLESS } : tests;
     const judge = ({ old, next }: Comparison, isFinal: boolean): Verdict =>
       verdictOf({ old: isUncompared ? FLAWLESS : old, next }, isFinal);
     const ofVisitors = judge(visitors, isLast);
-    const isSilent = testRounds > 0 && tests.next.responses === 0 && tests.old.responses > 0;
+    const hasOldAnswered =
+      tests.old.responses > 0 || (visitors.old.responses > 0 && counts.wasTested(newPods));
+    const isSilent = testRounds > 0 && tests.next.responses === 0 && hasOldAnswered;
+    const hasAnswered = !isSilent || visitors.next.responses > visitors.next.failures;
+    if (!hasAnswered && elapsedMs >= SILENCE_TIMEOUT_MS) {
+      const reason = `the new version has answered no HTTP request within ${SILENCE_TIMEOUT_MS / 1_000} s, although it is ready. Let its \`healthcheck\` request a page`;
+      return { type: 'failed', reason, hasServed: true, isUncompared };
+    }
     const mustRecover =
       fromMs > 0 && visitors.next.responses + tests.next.responses < CONCLUSIVE_RESPONSES;
     const isUnproven = isSilent || mustRecover;
     const ofTests =
-      isUnproven && judge(tests, false) === 'good' ? 'doubtful' : judge(tests, isLast);
+      isUnproven && judge(tested, false) === 'good' ? 'doubtful' : judge(tested, isLast);
     const hasTraffic = visitors.old.responses + visitors.next.responses > 0;
     const worse = ofVisitors === 'worse' ? 'visitors' : ofTests === 'worse' ? 'tests' : undefined;
     if (worse !== undefined) {
       const harmless = visitors.next.failures === 0 ? WARM_UP_MS.withoutVisitors : 0;
-      if (elapsedMs >= (writesData(service.workload) ? WARM_UP_MS.withVolume : harmless)) {
+      if (elapsedMs >= (writesAlone(service.workload) ? WARM_UP_MS.loneWriter : harmless)) {
         const reason = `${textOf(worse)}. If it was still starting, give it a \`healthcheck\``;
         return { type: 'failed', reason, hasServed: true, isUncompared };
       }
@@ -162,7 +173,8 @@ function createResponseCheck(
     if (isTesting) return CHECKING;
     const isFirstTestDue = !hasTraffic || elapsedMs >= LITTLE_TRAFFIC.afterMs;
     const needsFirstTests = testRounds === 0 && visitors.next.responses < LITTLE_TRAFFIC.responses;
-    if ((needsFirstTests && isFirstTestDue) || (ofTests !== 'good' && !isLast)) {
+    const needsMoreTests = !hasAnswered || (ofTests !== 'good' && !isLast);
+    if ((needsFirstTests && isFirstTestDue) || needsMoreTests) {
       startTests(pods);
       return CHECKING;
     }
@@ -174,7 +186,7 @@ function createResponseCheck(
     return {
       type: 'passed',
       isDoubtful,
-      text: checked.map(textOf).join('; ') || 'no HTTP request reached the new version',
+      text: checked.map(textOf).join('; ') || 'it is ready; test requests reach neither version',
     };
   };
 }

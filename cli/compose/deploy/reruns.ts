@@ -86,7 +86,8 @@ export function withoutStrayVariables(
 
 /**
  * The names of these services: one that has exited, as under Compose; a one-shot service whose dependency is replaced,
- * because a new database needs its migration; one whose variables or files were edited in the cluster; and those in `forced`, by their keys.
+ * because a new database needs its migration; a step of `pre_start` whose service is replaced;
+ * one whose variables or files were edited in the cluster; and those in `forced`, by their keys.
  */
 export function rerunServices(
   { services }: Application,
@@ -98,13 +99,19 @@ export function rerunServices(
   const reruns = new Set<string>();
   const hasExited = ({ name }: AppService): boolean =>
     pods.some((pod) => pod.metadata!.labels![SERVICE_LABEL] === name && isPodCompleted(pod));
+  const isDeployed = ({ workload }: AppService): boolean => {
+    const before = live.get(idOf(workload));
+    return before !== undefined && revisionOf(before) === revisionOf(workload);
+  };
   for (const service of services) {
     const { key, name, workload, dependencies } = service;
     if (workload.kind === 'CronJob') continue;
-    const before = live.get(idOf(workload));
-    const isSame = before !== undefined && revisionOf(before) === revisionOf(workload);
+    const isSame = isDeployed(service);
+    const prepared = services.find((one) => one.name === service.precedes);
     const isOutdated =
-      workload.kind === 'Job' && dependencies.some((one) => replaced.has(one.name));
+      prepared === undefined
+        ? workload.kind === 'Job' && dependencies.some((one) => replaced.has(one.name))
+        : !isDeployed(prepared) || forced.includes(prepared.key);
     const isEdited =
       workload.kind !== 'Job' &&
       (hasEditedUpload(service, live, pods) || withoutStrayVariables(service, live) !== undefined);

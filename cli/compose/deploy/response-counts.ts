@@ -19,6 +19,8 @@ export interface ResponseCounts {
   /** Adds the responses since the last reading. The first reading only sets the counters' start. Throws as a request does. */
   readonly read: (tests?: TestRequests) => Promise<void>;
   readonly compare: (source: Source, newPods: ReadonlySet<string>) => Comparison;
+  /** Whether test requests were sent to one of these pods. A route for gRPC gets none. */
+  readonly wasTested: (pods: ReadonlySet<string>) => boolean;
   /** Forgets the responses of these pods. */
   readonly forget: (source: Source, pods: Iterable<string>) => void;
 }
@@ -62,6 +64,7 @@ export function createResponseCounts(
           .reduce(addSamples, NO_SAMPLE);
       return { old: sumOf(false), next: sumOf(true) };
     },
+    wasTested: (pods) => !pods.isDisjointFrom(totals.tests),
     forget: (source, pods) => {
       for (const pod of pods) totals[source].delete(pod);
     },

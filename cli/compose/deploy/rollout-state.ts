@@ -23,6 +23,8 @@ export interface TrackedService {
   progress: Progress;
   milestone: string;
   sinceMs: number;
+  /** Whether it has new pods in a spread namespace. */
+  isNewAcrossZones?: boolean;
   check?: ReleaseCheck | undefined;
   /** Whether the applied workload keeps its old pods for the check. */
   isGated?: boolean;
@@ -30,6 +32,8 @@ export interface TrackedService {
   hasServed?: boolean;
   /** Whether the check has failed without an old version to compare with. */
   isUncompared?: boolean;
+  /** For a step of `pre_start`: the service that it has stopped. */
+  stopped?: AppService | undefined;
   /** What the check has found, once it has passed. */
   checked?: string;
 }

@@ -1,8 +1,6 @@
 // Rolls out the services of a Compose project in the order of `depends_on`, and rolls them back if one fails.
 
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
-import { listFindings } from '../../client/findings.ts';
-import { findingText } from '../../output/finding-text.ts';
 import { refused } from '../../shell/failure.ts';
 import type { AppService, KubeObject } from '../translate/context.ts';
 import { REVISION_LABEL, SERVICE_LABEL } from '../translate/names.ts';
@@ -35,7 +33,7 @@ import {
 } from './volume-handover.ts';
 import { waitFor, withDeadline } from '../../client/waiting.ts';
 import { reportingHeldRequests } from '../../network/held-requests.ts';
-import { handleFailure } from './failed-rollout.ts';
+import { handleFailure, diagnosisOf } from './failed-rollout.ts';
 import { prepareReleaseCheck } from './release-check.ts';
 import { advanceCheck, openGates } from './release-gate.ts';
 import {
@@ -47,17 +45,24 @@ import {
 } from './rollout-state.ts';
 import { withoutStrayVariables } from './reruns.ts';
 import { warningLine } from '../../shell/warnings.ts';
+import { awaitOldRequests } from './old-requests.ts';
+import { resumeStopped, stopForStep } from './pre-start.ts';
+import { ZONE_ANNOTATION } from '../../client/zones/zone-choice.ts';
 
 /** After this long, a wait for a task that may never end says so. */
 const QUIET_WAIT_MS = 30_000;
+/** A zone routes to a pod of another zone a moment after that pod is reported ready, and no object shows when. */
+const ZONE_ROUTES_MS = 2_000;
 
 async function applyChanged({ objects, plan }: Rollout, all: readonly KubeObject[]): Promise<void> {
   for (const object of all) if (isChanged(plan, object)) await objects.apply(object);
 }
 
-function mayStart({ dependencies }: AppService, tracked: Tracked): boolean {
+function mayStart({ dependencies }: AppService, tracked: Tracked, nowMs: number): boolean {
   return dependencies.every(({ name, until, isRequired }) => {
-    const state = tracked.get(name)?.progress.state;
+    const dependency = tracked.get(name);
+    const state = dependency?.progress.state;
+    if (dependency?.isNewAcrossZones && nowMs - dependency.sinceMs < ZONE_ROUTES_MS) return false;
     return state === 'ready' || state === until || (state === 'failed' && !isRequired);
   });
 }
@@ -79,6 +84,7 @@ async function start(
   signal.throwIfAborted();
   const isRerun = before !== undefined && rollout.reruns.has(service.name);
   const isNewJob = before?.kind === 'Job' && (isRerun || hasFailed(before));
+  if (before === undefined || isNewJob) await stopForStep(rollout, service, own, signal);
   const ending = [...predecessorsOf(plan.live, service), ...(isNewJob ? [before] : [])];
   for (const workload of ending) await objects.remove(workload);
   // An interrupted deployment, or `down`, may have left pods that are still ending.
@@ -104,7 +110,10 @@ async function start(
   }
   // A job has a further CronJob for each further schedule.
   for (const object of [service.workload, ...service.routes]) {
-    const live = plan.live.get(idOf(object));
+    const hasSteps = rollout.app.services.some(({ precedes }) => precedes === service.name);
+    const live = hasSteps
+      ? await objects.get(object.kind, object.metadata.name)
+      : plan.live.get(idOf(object));
     if (isStopped(live)) await startService(objects, live!, object.spec?.replicas);
   }
 }
@@ -130,13 +139,18 @@ async function observe(rollout: Rollout, service: AppService, tracked: Tracked):
   const lost = milestone === own.milestone ? undefined : pods.find(isOnLostMachine);
   if (milestone !== own.milestone) Object.assign(own, { milestone, sinceMs: nowMs });
   const stateAgeMs = nowMs - own.sinceMs;
+  const arePodsNew = isChanged(rollout.plan, wanted) || rollout.reruns.has(name);
+  own.isNewAcrossZones =
+    arePodsNew &&
+    wanted.kind !== 'Job' &&
+    pods.some(({ metadata }) => metadata?.annotations?.[ZONE_ANNOTATION] !== undefined);
   own.progress = assessProgress({
     workload,
     pods,
     stateAgeMs,
     areDependenciesReady,
     readyTimeoutMs,
-    arePodsNew: isChanged(rollout.plan, wanted) || rollout.reruns.has(name),
+    arePodsNew,
   });
   await advanceCheck(rollout, service, own, { pods, areDependenciesReady });
   if (lost !== undefined && own.progress.state !== 'ready')
@@ -208,7 +222,7 @@ async function runServices(
   const advance = async (): Promise<RolloutState> => {
     for (const service of waiting) {
       if (!tracked.has(service.name)) {
-        if (!mayStart(service, tracked)) continue;
+        if (!mayStart(service, tracked, objects.client.clock.monotonicMs())) continue;
         const own: TrackedService = { progress: { state: 'pending' }, milestone: '', sinceMs: 0 };
         tracked.set(service.name, own);
         try {
@@ -274,26 +288,6 @@ async function runServices(
   }
 }
 
-/** The diagnoser's findings, which must be read while the failed pods exist. */
-async function diagnosisOf({ objects }: Rollout, { workload }: AppService): Promise<string> {
-  const query = { about: idOf(workload), starting: 'true' };
-  const findings = await listFindings(objects.client, objects.namespace, query).catch(() => []);
-  // The failures of a Service's requests are in the result of the check, and may be those of an earlier fault.
-  return findings
-    .filter(({ status }) => status.subject.kind !== 'Service')
-    .map(({ metadata, status }) => {
-      // The next deployment would undo a change to the objects, and the rollback renumbers their revisions.
-      const remedies = status.remedies.filter(
-        ({ edit, request }) => edit === undefined && request?.method !== 'PATCH',
-      );
-      return findingText(
-        { metadata, status: { ...status, remedies } },
-        objects.client.clock.wallMs(),
-      );
-    })
-    .join('');
-}
-
 /** Pulls images, and creates volumes. No running service is touched. */
 async function prepare(rollout: Rollout, signal: AbortSignal): Promise<void> {
   const { objects, app, plan, terminal, timeoutMs } = rollout;
@@ -348,13 +342,11 @@ async function replaceServices(
   throw refused(`${service.key} failed: ${reason}.${outcome}${kept}`);
 }
 
-/** Whether requests may have to wait for a service. */
-const stopsFirst = ({ app, plan, reruns }: Rollout): boolean =>
+/** Whether requests may have to wait for a service, or may be cut off. */
+const replacesPods = ({ app, plan, reruns }: Rollout): boolean =>
   app.services.some(
     ({ name, workload }) =>
-      workload.spec?.strategy?.type === 'Recreate' &&
-      plan.live.has(idOf(workload)) &&
-      (isChanged(plan, workload) || reruns.has(name)),
+      plan.live.has(idOf(workload)) && (isChanged(plan, workload) || reruns.has(name)),
   );
 
 /**
@@ -376,9 +368,11 @@ export async function rollOut(rollout: Rollout): Promise<Readonly<Record<string,
       );
     } finally {
       await openGates(rollout, tracked);
+      await resumeStopped(rollout, tracked);
     }
+    if (replacesPods(rollout)) await awaitOldRequests(rollout);
   };
-  await (stopsFirst(rollout)
+  await (replacesPods(rollout)
     ? reportingHeldRequests({ client, terminal }, app.namespace, replace)
     : replace());
   return Object.fromEntries(

@@ -19,6 +19,7 @@ import { servicePortUrls } from '../../output/route-urls.ts';
 import { addedSettingsWarning } from './added-settings.ts';
 import { waitOptionally } from './optional-wait.ts';
 import { warningLine } from '../../shell/warnings.ts';
+import { hasCondition } from '../../client/common-fields.ts';
 
 /** The time that a route has to get an address, and then its first certificate. */
 const ROUTE_TIMEOUT_MS = 30_000;
@@ -62,10 +63,12 @@ export function completionWarning(
   const advice = `If it should run, see \`skein compose logs ${key}\``;
   if ((before?.status?.readyReplicas ?? before?.status?.numberReady ?? 0) > 0)
     return `${key} was running, and its new version has exited with 0. ${advice}, and undo the deployment with \`skein compose rollback\`.`;
-  const hasPorts =
-    (now.spec?.['template'] as PodTemplateSpec | undefined)?.spec?.containers[0]?.ports !==
-    undefined;
-  return hasPorts ? `${key} has ports, but has exited with 0. ${advice}.` : undefined;
+  const [container] =
+    (now.spec?.['template'] as PodTemplateSpec | undefined)?.spec?.containers ?? [];
+  if (container?.ports !== undefined) return `${key} has ports, but has exited with 0. ${advice}.`;
+  return (
+    container?.readinessProbe && `${key} has a health check, but has exited with 0. ${advice}.`
+  );
 }
 
 /** A container that runs for some seconds between its crashes counts as ready. */
@@ -80,6 +83,23 @@ export function crashWarning(key: string, pods: readonly Pod[], nowMs: number): 
     crashed &&
     `${key} has crashed within the last 5 minutes, and was restarted: see \`skein logs -n ${crashed.metadata!.namespace} ${crashed.metadata!.name} --previous\`.`
   );
+}
+
+/** The loss of that machine stops such a service, whatever its number of replicas. */
+export function sharedMachineText(
+  { key, claims }: AppService,
+  pods: readonly Pod[],
+): string | undefined {
+  const machines = pods
+    .filter((pod) => hasCondition(pod, 'Ready') && pod.metadata?.deletionTimestamp === undefined)
+    .map(({ spec }) => spec?.nodeName);
+  if (machines.length < 2 || new Set(machines).size > 1) return undefined;
+  const names = [...new Set(claims.map(({ claim }) => claim))];
+  const why =
+    names.length === 0
+      ? 'no other machine could take them'
+      : `they share ${names.length === 1 ? 'volume' : 'the volumes'} ${names.join(', ')}. With files on NFS or in a bucket, they would be spread`;
+  return `The ${machines.length} replicas of ${key} all run on ${machines[0]}, because ${why}.\n`;
 }
 
 /** A container that exits at once may have been ready for a moment, which has ended the wait for it. */
@@ -145,6 +165,7 @@ async function rowOf(
   readonly result: ServiceResult;
   readonly row: readonly string[];
   readonly isDown: boolean;
+  readonly note: string | undefined;
 }> {
   const { key, workload, claims } = service;
   const volumes = [...new Set(claims.map(({ claim }) => `PersistentVolumeClaim/${claim}`))].flatMap(
@@ -179,6 +200,7 @@ async function rowOf(
   };
   return {
     result,
+    note: sharedMachineText(service, pods),
     isDown:
       live !== undefined &&
       isChanged(rollout.plan, workload) &&
@@ -232,6 +254,7 @@ export async function printSummary(rollout: Rollout): Promise<readonly ServiceRe
   const served = routes.filter((_, index) => verdicts[index]);
   const rows = await Promise.all(app.services.map((service) => rowOf(rollout, service, served)));
   terminal.out(formatTable(rows.map(({ row }) => row)));
+  for (const { note } of rows) if (note !== undefined) terminal.err(note);
   for (const warning of new Set(warnings))
     if (warning !== undefined) terminal.err(warningLine('no-certificate', warning));
   const unserved = routes.filter((route) => !served.includes(route));

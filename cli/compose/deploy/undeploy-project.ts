@@ -13,6 +13,7 @@ import type { ComposeProject } from '../project.ts';
 import type { KubeObject } from '../translate/context.ts';
 import { confirmProject } from './checks.ts';
 import type { ProjectContext } from './project-objects.ts';
+import { stopInOrder } from './ordered-stop.ts';
 
 export interface UndeployOptions {
   readonly deletesVolumes: boolean;
@@ -39,6 +40,7 @@ async function removeProject(
   if (keepsVolumes) await noteMountPaths(objects, owned);
   if (keepsImages) await forgetBuilds(objects);
   for (const pod of await objects.list('Pod', { [ONE_OFF]: 'true' })) await objects.remove(pod);
+  await stopInOrder(context, owned);
   await removeRecords(objects, [
     'version',
     'inputs',

@@ -1,5 +1,5 @@
-// Prepares the new volumes of a Compose project before any service starts: creates those that services need together on
-// one machine, and fills each with its data folder, or with the files and the owner that the image has at its mount point,
+// Prepares the new volumes of a Compose project before any service starts: has them created on one machine, and
+// fills each with its data folder, or with the files and the owner that the image has at its mount point,
 // as Docker does.
 
 import type { PodSpec } from 'kubernetes-types/core/v1.d.ts';
@@ -15,6 +15,7 @@ import { copiedState, copyFolder, isCopyDue, staleCopyWarning } from './folder-c
 import { helperPod, runHelperPod, type HelperOutcome } from './helper-pod.ts';
 import type { Plan } from './plan.ts';
 import type { ProjectObjects } from './project-objects.ts';
+import { requestOf } from './placement-check.ts';
 
 const TARGET = '/.skein-volume';
 const LACKS_PROGRAMS = 127;
@@ -97,6 +98,64 @@ function fillPod(
     volumeMounts: [{ name: objectName(claim), mountPath: TARGET }],
   });
   return helperPod(service, 'copy', placementOf(group), container);
+}
+
+/** The claims of the group that have no volume yet. */
+const unplacedClaims = (
+  group: readonly AppService[],
+  app: Application,
+  { live }: Plan,
+): readonly string[] =>
+  claimsOf(group).filter((claim) => {
+    const found = live.get(`PersistentVolumeClaim/${claim}`);
+    // A claim whose volume is in another zone is not bound in this one, but its service is deployed.
+    const isUnused =
+      found?.status?.phase !== 'Bound' && !group.some(({ workload }) => live.has(idOf(workload)));
+    return (
+      app.claims.some(({ metadata }) => metadata.name === claim) &&
+      (found === undefined || isUnused)
+    );
+  });
+
+/** A pod that fits only where these groups all do: with their volumes, their constraints, and what the new ones reserve. */
+function gatheringPod(placed: readonly AppService[], added: readonly AppService[]): KubeObject {
+  const reserved = (resource: string): number =>
+    added.reduce(
+      (sum, { workload }) =>
+        sum + (workload.spec?.replicas ?? 1) * requestOf(templateOf(workload).spec!, resource),
+      0,
+    );
+  const requests = {
+    cpu: `${Math.ceil(1_000 * reserved('cpu'))}m`,
+    memory: String(reserved('memory')),
+  };
+  const reserves = reserved('cpu') + reserved('memory') > 0;
+  return helperPod(
+    added[0]!,
+    'place',
+    placementOf([...placed, ...added]),
+    reserves ? { resources: { requests } } : {},
+  );
+}
+
+/**
+ * Creates the project's new volumes on one machine, beside those that it has. With volumes on several machines, the loss
+ * of any would stop it. A group that does not fit there goes elsewhere.
+ */
+async function gatherVolumes(
+  groups: readonly (readonly AppService[])[],
+  isNew: (group: readonly AppService[]) => boolean,
+  run: (pod: KubeObject) => Promise<FillOutcome>,
+): Promise<void> {
+  const added = groups.filter(isNew);
+  if (groups.length < 2 || added.length === 0) return;
+  const fits = async (
+    placed: readonly AppService[],
+    more: readonly AppService[],
+  ): Promise<boolean> => (await run(gatheringPod(placed, more))).type !== 'unschedulable';
+  let anchor = groups.find((group) => !isNew(group)) ?? [];
+  if ((await fits(anchor, added.flat())) || groups.length === 2) return;
+  for (const group of added) if ((await fits(anchor, group)) && anchor.length === 0) anchor = group;
 }
 
 /** The steps for a group, in order. The first service that mounts a new volume gives it its files. */
@@ -210,6 +269,11 @@ export async function prepareVolumes(
   for (const step of groups.flatMap(({ steps }) => steps))
     if (step.type === 'folder' || (step.type === 'image' && step.directory !== ''))
       await record(step.claim, PENDING);
+  await gatherVolumes(
+    groups.map(({ group }) => group),
+    (group) => unplacedClaims(group, app, plan).length === claimsOf(group).length,
+    run,
+  );
   const results = await Promise.allSettled(
     groups.map(async ({ steps }) => {
       for (const step of steps) {

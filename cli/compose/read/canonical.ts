@@ -18,7 +18,7 @@ const isUserMap = pathTable({
 /** Fields whose zero value means something other than their absence. */
 const keepsZero = pathTable({
   'services.*.(command|entrypoint|(pre_start.*|post_start.*|pre_stop.*|develop.watch.*.exec).command)': true,
-  'services.*.(attach|init|scale|healthcheck.retries|depends_on.*.required|triggers.manual)': true,
+  'services.*.(networks.*.use_service_name_alias|attach|init|scale|healthcheck.retries|depends_on.*.required|triggers.manual)': true,
   'services.*.deploy.(replicas|*.parallelism|restart_policy.max_attempts)': true,
   'services.*.volumes.*.bind.create_host_path': true,
   'networks.*.enable_ipv(4|6)': true,

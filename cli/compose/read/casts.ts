@@ -102,7 +102,8 @@ export const castValues = rewriter<Diagnostics>({
 
   'services.*.(attach|init|oom_kill_disable|privileged|read_only|stdin_open|tty)': toBoolean,
   'services.*.(build.(no_cache|pull|privileged)|healthcheck.disable)': toBoolean,
-  'services.*.(depends_on.*.restart|env_file.*.required|triggers.manual)': toBoolean,
+  'services.*.(networks.*.use_service_name_alias|depends_on.*.restart|env_file.*.required|triggers.manual)':
+    toBoolean,
   'services.*.volumes.*.(read_only|volume.nocopy|bind.create_host_path)': toBoolean,
   [`${HOOK}.(privileged|per_replica)`]: toBoolean,
   'networks.*.(internal|attachable|enable_ipv4|enable_ipv6)': toBoolean,
@@ -118,6 +119,7 @@ export const castValues = rewriter<Diagnostics>({
   [`(services.*.(cpus|cpu_percent)|${RESOURCES}.cpus|${UPDATE}.max_failure_ratio)`]: toNumber,
   [`(services.*.gpus|${RESOURCES}.devices).*.count`]: toDeviceCount,
   'services.*.(configs|secrets|build.secrets).*.mode': toFileMode,
+  'services.*.umask': (node, ...rest) => (node.value === null ? node : toFileMode(node, ...rest)),
 
   'services.*.(mem_(limit|reservation|swappiness)|memswap_limit|(build.)?shm_size)': toBytes,
   [`(${RESOURCES}.memory|services.*.(volumes.*.tmpfs.size|blkio_config.*.*.rate))`]: toBytes,

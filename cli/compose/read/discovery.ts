@@ -21,10 +21,15 @@ export interface ProjectRequest {
   /** A named environment, such as `staging`, which has files of its own. */
   readonly environmentName?: string;
   readonly environment: Readonly<Record<string, string | undefined>>;
+  /** The values that the cluster holds, by the name of their env file. Local files override them. */
+  readonly storedVariables?: Readonly<Record<string, Readonly<Record<string, string>>>>;
   /** For a command that creates no container: the env files and label files of services need not exist. */
   readonly ignoresServiceFiles?: boolean;
-  /** Puts the values of included projects' secrets into the model, which must then not be printed. */
-  readonly resolvesIncludedSecrets?: boolean;
+  /**
+   * Turns the steps of `pre_start` into services, and puts the values of included projects' secrets into the model, which
+   * must then not be printed.
+   */
+  readonly isForCluster?: boolean;
 }
 
 /** No file was named, and the search has found none. */
@@ -86,6 +91,10 @@ function requireFiles(reader: Reader, names: readonly string[], origin: string):
   });
 }
 
+/** The name under which the cluster holds the variables of an environment, or those of the plain project. */
+export const envFileName = (environment?: string): string =>
+  environment === undefined ? '.env' : `.env.${environment}`;
+
 export function discoverProject(reader: Reader, request: ProjectRequest): ProjectSource {
   const shell: Variables = new Map(
     Object.entries(request.environment).filter(
@@ -104,7 +113,11 @@ export function discoverProject(reader: Reader, request: ProjectRequest): Projec
   // The `.env` of the working directory may name the files, and so a project directory with a second `.env`.
   let files = requireFiles(reader, request.files, '-f');
   const start = directoryOf(files);
-  let variables = withEnvFiles(reader, shell, usesDotEnv ? [join(start, '.env')] : envFiles);
+  const withOwnFiles = (known: Variables, paths: readonly string[]): Variables => {
+    for (const path of paths) reader.ownEnvFiles?.declare(path, envFileName());
+    return withEnvFiles(reader, known, paths);
+  };
+  let variables = withOwnFiles(shell, usesDotEnv ? [join(start, '.env')] : envFiles);
   if (files.length === 0) {
     const separator = variables.get('COMPOSE_PATH_SEPARATOR') || delimiter;
     const named = splitList(variables.get('COMPOSE_FILE'), separator);
@@ -112,8 +125,11 @@ export function discoverProject(reader: Reader, request: ProjectRequest): Projec
       named.length > 0 ? requireFiles(reader, named, 'COMPOSE_FILE') : searchUpwards(reader, start);
   }
   const directory = directoryOf(files);
+  // The cluster's values rank below those of both local files.
+  const localOnly = (folder: string): Variables =>
+    withEnvFiles({ ...reader, ownEnvFiles: undefined }, shell, [join(folder, '.env')]);
   if (usesDotEnv && directory !== start)
-    variables = withEnvFiles(reader, variables, [join(directory, '.env')]);
+    variables = withOwnFiles(localOnly(start), [join(directory, '.env')]);
   const source = { files, directory, variables };
   return request.environmentName === undefined
     ? source
@@ -130,8 +146,11 @@ function inEnvironment(
 ): ProjectSource {
   const names = FILE_NAMES.map((one) => one.replace('.', `.${name}.`));
   const own = findFirst(reader, directory, names);
-  const envFile = join(directory, `.env.${name}`);
-  if (own.length === 0 && !reader.readFile(envFile))
+  const envFile = join(directory, envFileName(name));
+  reader.ownEnvFiles?.declare(envFile, envFileName(name));
+  const isInCluster =
+    reader.isHeadOnly === true || reader.ownEnvFiles?.storedFor(envFile) !== undefined;
+  if (own.length === 0 && !reader.readFile(envFile) && !isInCluster)
     throw refused(
       `There is no environment "${name}": create ${names[0]} or .env.${name} in ${directory}.`,
     );

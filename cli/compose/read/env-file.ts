@@ -39,7 +39,7 @@ const unescape = (text: string): string =>
 
 /**
  * Adds the file's variables to `values`. References see `lookup` first, and then `values`. Returns false if there is no
- * such file. Messages never quote a value, because it may be a secret.
+ * such file, here or in the cluster. Messages never quote a value, because it may be a secret.
  */
 export function readEnvFile(
   reader: Reader,
@@ -48,7 +48,10 @@ export function readEnvFile(
   outer: Lookup,
 ): boolean {
   const text = readText(reader, path);
-  if (text === undefined) return false;
+  const stored = reader.ownEnvFiles?.storedFor(path);
+  for (const [name, value] of Object.entries(stored ?? {}))
+    values.set(name, { at: `${nameOf(reader, path)} in the cluster`, value });
+  if (text === undefined) return stored !== undefined;
   let offset = 0;
   let line = 1;
   const take = (pattern: RegExp): readonly (string | undefined)[] => {
@@ -79,7 +82,9 @@ export function readEnvFile(
       reader.fatal(at, `${found}. Write NAME=value, or begin a comment with #.`);
     }
     const value = separator === undefined ? outer(name) : takeValue(name, at);
-    if (value !== undefined && name !== '') values.set(name, { at, value });
+    if (value === undefined || name === '') continue;
+    values.set(name, { at, value });
+    reader.ownEnvFiles?.noteValue(path, name, value);
   }
   return true;
 }

@@ -6,6 +6,7 @@ import type { YamlNode } from '../../../runtime/index.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { isMap } from './tree.ts';
 import type { Substitutions } from './interpolation.ts';
+import type { OwnEnvFiles } from './own-env-files.ts';
 
 export interface Reader extends Diagnostics {
   /** The working directory, to which messages make file names relative. */
@@ -14,6 +15,9 @@ export interface Reader extends Diagnostics {
   /** Collects the values of the secrets and configs that included projects take from their variables. */
   readonly includedValues?: Map<string, string>;
   readonly substitutions?: Substitutions;
+  readonly ownEnvFiles?: OwnEnvFiles | undefined;
+  /** Only the name and the `x-skein` section are read. */
+  readonly isHeadOnly?: boolean;
   readonly readFile: (absolutePath: string) => Uint8Array | undefined;
 }
 
@@ -38,7 +42,9 @@ function decode(reader: Reader, file: string, bytes: Uint8Array): string {
 /** Undefined if there is no such file. */
 export function readText(reader: Reader, file: string): string | undefined {
   const bytes = reader.readFile(file);
-  return bytes && decode(reader, file, bytes).replaceAll(/\r\n?/g, '\n');
+  const text = bytes && decode(reader, file, bytes).replaceAll(/\r\n?/g, '\n');
+  if (text !== undefined) reader.ownEnvFiles?.noteText(file, text);
+  return text;
 }
 
 /** The documents of a Compose file that is known to exist. */

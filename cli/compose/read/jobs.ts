@@ -5,56 +5,6 @@ import type { ComposeModel } from '../project.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import { child, entriesOf, mapOf, withEntry, withoutEntry } from './tree.ts';
 
-type Schema = Readonly<Record<string, unknown>>;
-
-interface ComposeSchema {
-  readonly properties: Schema;
-  readonly $defs: { readonly service: { readonly properties: Schema } };
-}
-
-const ONLY_FOR_SERVICES = new Set(
-  'attach container_name deploy develop external_links links post_start pre_start pre_stop provider restart scale'.split(
-    ' ',
-  ),
-);
-
-const closedMap = (properties: Schema, required: readonly string[] = []): Schema => ({
-  type: 'object',
-  properties,
-  required,
-  patternProperties: { '^x-': {} },
-  additionalProperties: false,
-});
-
-const SCHEDULE = closedMap(
-  {
-    cron: { type: 'string' },
-    timezone: { type: 'string' },
-    concurrency: { enum: ['forbid', 'queue'] },
-    missed_fires: { enum: ['one', 'skip'] },
-  },
-  ['cron'],
-);
-
-const TRIGGERS = closedMap({
-  manual: { type: ['boolean', 'string'] },
-  schedule: { type: 'array', items: { oneOf: [{ type: 'string' }, SCHEDULE] } },
-});
-
-/** The stored schema is that of the Docker Compose with which the reader is compared, which has no jobs yet. */
-export function schemaWithJobs(schema: ComposeSchema): ComposeSchema {
-  const shared = Object.entries(schema.$defs.service.properties).filter(
-    ([key]) => !ONLY_FOR_SERVICES.has(key),
-  );
-  const job = closedMap({ ...Object.fromEntries(shared), triggers: TRIGGERS }, ['triggers']);
-  const jobs = {
-    type: 'object',
-    patternProperties: { '^[a-zA-Z0-9._-]+$': job },
-    additionalProperties: false,
-  };
-  return { ...schema, properties: { ...schema.properties, jobs } };
-}
-
 /** Moves the jobs among the services. */
 export function foldJobs(root: YamlNode, diagnostics: Diagnostics): YamlNode {
   const services = child(root, 'services')!;

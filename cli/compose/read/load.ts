@@ -45,7 +45,9 @@ const INCLUDED_KEYS = new Set([
 ]);
 
 function prepareFile(reader: Reader, place: Omit<Document, 'root'>): Document[] {
-  return readDocuments(reader, place.file).map((written) => {
+  return readDocuments(reader, place.file).map((whole) => {
+    const written =
+      reader.isHeadOnly === true ? filterEntries(whole, (key) => key === 'x-skein') : whole;
     const expanded = expandShortSyntax(interpolateTree(written, place.variables, reader), reader);
     return { ...place, root: resolveHostPaths(expanded, { reader, directory: place.directory }) };
   });

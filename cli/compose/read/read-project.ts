@@ -15,10 +15,14 @@ import { loadProject } from './load.ts';
 import { checkSchema } from './schema.ts';
 import { dropUnusedResources, selectProfiles, selectServices } from './selection.ts';
 import { readServiceFiles } from './service-files.ts';
-import { child, entriesOf, locate, textOf, withoutEntry, itemsOf } from './tree.ts';
+import { child, entriesOf, locate, textOf, withoutEntry, itemsOf, jsonOf } from './tree.ts';
 import { castBeforeSchema, castValues } from './casts.ts';
+import { expandPreStart } from './pre-start.ts';
+import { trackOwnEnvFiles } from './own-env-files.ts';
 
 export type { ProjectRequest } from './discovery.ts';
+
+export type ProjectHead = Pick<ComposeProject, 'model' | 'locate'>;
 
 /** Where a value and all its parts were written. */
 function linesOf(node: YamlNode | undefined): readonly string[] {
@@ -40,6 +44,35 @@ function readWhole(reader: Reader, source: ProjectSource, name: string): YamlNod
   return foldJobs(applyDefaults(typed, { name, variables: source.variables }), reader);
 }
 
+const readerFor = (
+  { directory, environment }: ProjectRequest,
+  readFile: Reader['readFile'],
+): Reader => ({
+  ...createDiagnostics(),
+  directory,
+  home: environment['HOME'] ?? environment['USERPROFILE'],
+  readFile,
+});
+
+/** The project without its services: enough to find its cluster and namespace, whichever variables are missing. */
+export function readProjectHead(
+  request: ProjectRequest,
+  readFile: Reader['readFile'],
+): ProjectHead {
+  const reader = { ...readerFor(request, readFile), isHeadOnly: true };
+  const source = discoverProject(reader, request);
+  const name = findProjectName(reader, source, request.projectName);
+  const root = loadProject(reader, {
+    ...source,
+    variables: new Map([...source.variables, ['COMPOSE_PROJECT_NAME', name]]),
+  });
+  reader.throwErrors();
+  return {
+    model: { ...(jsonOf(root) as object), name, services: {} },
+    locate: (path) => locate(root, path),
+  };
+}
+
 /**
  * `readFile` returns undefined if there is no such file, or if the path is a directory. Throws a refusal with one line
  * for each error. A line begins with `FILE:LINE: `, unless the error is in the request itself.
@@ -48,24 +81,22 @@ export function readProject(
   request: ProjectRequest,
   readFile: (absolutePath: string) => Uint8Array | undefined,
 ): ComposeProject {
-  const { directory, environment } = request;
-  const home = environment['HOME'] ?? environment['USERPROFILE'];
+  const ownEnvFiles = trackOwnEnvFiles(request.storedVariables ?? {});
   const reader: Reader = {
-    ...createDiagnostics(),
-    directory,
-    home,
-    readFile,
+    ...readerFor(request, readFile),
+    ownEnvFiles,
     substitutions: new Map(),
-    ...(request.resolvesIncludedSecrets === true && { includedValues: new Map() }),
+    ...(request.isForCluster === true && { includedValues: new Map() }),
   };
   const source = discoverProject(reader, request);
   const name = findProjectName(reader, source, request.projectName);
   const variables = new Map([...source.variables, ['COMPOSE_PROJECT_NAME', name]]);
-  const whole = withIncludedValues(
+  const written = withIncludedValues(
     reader,
     readWhole(reader, { ...source, variables }, name),
     variables,
   );
+  const whole = request.isForCluster === true ? expandPreStart(written, reader) : written;
 
   const profiles =
     request.profiles.length > 0 ? request.profiles : splitList(variables.get('COMPOSE_PROFILES'));
@@ -92,6 +123,7 @@ export function readProject(
       keysOf('volumes').map((key) => [key, textOf(whole, 'volumes', key, 'name')!]),
     ),
     environment: Object.fromEntries(variables),
+    envFiles: ownEnvFiles.result(),
     locate: (path) => locate(child(active, ...path.slice(0, 2)) ? active : whole, path),
     variablesAt: (path) =>
       linesOf(child(active, ...path)).flatMap((at) => [...(reader.substitutions?.get(at) ?? [])]),

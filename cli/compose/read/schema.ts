@@ -4,7 +4,6 @@ import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import type { YamlNode } from '../../../runtime/index.ts';
 import type { KeyPath } from '../project.ts';
 import { formatPath, type Diagnostics } from './diagnostics.ts';
-import { schemaWithJobs } from './jobs.ts';
 import { COMPOSE_SCHEMA } from './schema.generated.ts';
 import { child, isMap, jsonOf, locate } from './tree.ts';
 
@@ -20,7 +19,7 @@ const compileSchema = (): ValidateFunction =>
     validateSchema: false,
     inlineRefs: false,
     code: { optimize: false },
-  }).compile(schemaWithJobs(JSON.parse(COMPOSE_SCHEMA) as Parameters<typeof schemaWithJobs>[0]));
+  }).compile(JSON.parse(COMPOSE_SCHEMA) as object);
 
 const TYPE_NAMES: Readonly<Record<string, string>> = {
   object: 'a map',

@@ -27,6 +27,7 @@ function readEnvironment(reader: Reader, service: YamlNode, variables: Variables
       reader.error(file.at, `the format "${format}" is unknown. Write "raw", or remove it.`);
       continue;
     }
+    reader.ownEnvFiles?.noteWholeUse(path);
     const exists = readEnvFile(reader, { path, isRaw: format === 'raw' }, values, lookup);
     if (!exists && child(file, 'required')?.value !== false) {
       const remedy = 'Create it, or set "required: false"';

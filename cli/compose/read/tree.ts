@@ -85,7 +85,7 @@ export function locate(root: YamlNode, path: KeyPath): string {
 
 /**
  * Looks up paths by patterns such as `services.*.(dns|tmpfs)`, in which `*` is any one key. The first match wins. A job
- * has the keys of a service, so it matches the same patterns.
+ * and a step of `pre_start` have the keys of a service, so they match the same patterns.
  */
 export function pathTable<T>(rows: Readonly<Record<string, T>>): (path: KeyPath) => T | undefined {
   let compiled: (readonly [RegExp, T])[] | undefined;
@@ -96,7 +96,8 @@ export function pathTable<T>(rows: Readonly<Record<string, T>>): (path: KeyPath)
     ]);
     const keys = path[0] === 'jobs' ? path.with(0, 'services') : path;
     const text = keys.map((key) => String(key).replaceAll('.', ' ')).join('.');
-    return compiled.find(([pattern]) => pattern.test(text))?.[1];
+    const inService = text.replace(/^(services\.[^.]*)\.pre_start\.\d+(?=\.)/, '$1');
+    return compiled.find(([pattern]) => pattern.test(text) || pattern.test(inService))?.[1];
   };
 }
 

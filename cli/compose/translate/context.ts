@@ -84,6 +84,8 @@ export interface ServiceContext extends TranslationInput, Reporter {
   readonly handover: Handover;
   /** The service's part of the handover. */
   readonly routes: readonly Route[];
+  /** For a step of `pre_start`: the service that it prepares. */
+  readonly stepOf?: ServiceContext;
   /** The deployment replaces the service's pods anyway. */
   readonly isChanged?: boolean;
 }
@@ -128,6 +130,8 @@ export interface Mounted {
   readonly bind?: Omit<BindUse, 'upload'>;
   /** The user who owns the files of an upload, unless that is root. */
   readonly owner?: number;
+  /** Their group, unless that is root. */
+  readonly group?: number;
   /** An upload has a private file, and the user of the image is not known yet. */
   readonly needsImageUser?: true;
   /** Paths in the container at which an upload has an empty folder, which a Secret cannot hold. */
@@ -166,6 +170,8 @@ export interface AppService {
   /** From `x-skein.machine`. */
   readonly machine: string | undefined;
   readonly dependencies: readonly Dependency[];
+  /** For a step of `pre_start`: the name of the service that it prepares. */
+  readonly precedes?: string;
   /** A running container that is not ready after this time has failed. */
   readonly readyTimeoutMs: number;
   /** What the deployment waits for although the file does not promise it: that the service ends, or opens its port. */

@@ -72,3 +72,20 @@ export function deployedVolumeAt(context: ServiceContext, path: string): Volume 
     return volumes.filter(({ name }) => name === mount?.name);
   })[0];
 }
+
+/**
+ * The value of a pod annotation that is not worth a restart: the deployed pods keep what they have, and the next ones get
+ * `wanted`.
+ */
+export function withNextPods(
+  context: ServiceContext,
+  annotation: string,
+  wanted: string,
+): string | undefined {
+  const [deployed] = deployedWorkloads(context);
+  const isReplaced =
+    context.isChanged === true || context.recreated?.includes(context.key) === true;
+  return deployed === undefined || isReplaced
+    ? wanted
+    : templateOf(deployed).metadata?.annotations?.[annotation];
+}

@@ -123,6 +123,7 @@ const SECTIONS = {
       .optional(),
     timeout: timeout.optional(),
     max_body: bodySize.optional(),
+    access_log: flag.optional(),
     hold: hold.optional(),
     client_address: flag.optional(),
     public: flag.optional(),

@@ -59,6 +59,19 @@ function isPortPublished(context: ServiceContext): boolean {
   return count === 1 && isPublic && !hasClosedPort(context);
 }
 
+/** The host and the path at which visitors get a response from the service's main port. */
+export function servedUrlOf(context: ServiceContext): string | undefined {
+  const { extension, routes } = context;
+  const route = routes.find(
+    ({ closed, redirect, port }) =>
+      (closed ?? redirect) === undefined && (port ?? mainPortOf(context)) === mainPortOf(context),
+  );
+  const host = extension.host?.[0] ?? route?.host;
+  const path = extension.path ?? route?.rewrite ?? route?.path ?? '/';
+  if (host === undefined || extension.tls === 'passthrough') return undefined;
+  return `${host.replace('*', 'www')}${encodeURI(path)}`;
+}
+
 export function healthOf(context: ServiceContext): Health {
   if (context.service.triggers !== undefined)
     return { probes: {}, readyTimeoutMs: LISTEN_TIMEOUT_MS };

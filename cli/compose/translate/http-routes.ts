@@ -11,7 +11,7 @@ import { REPLACE_LINE } from './proxy/docker-clients.ts';
 import { isGuarded, routeUrl, type Route } from './route.ts';
 import { isAnyAddress } from './services.ts';
 
-const ROUTE_KEYS = ['password', 'allow', 'timeout', 'max_body'] as const;
+const ROUTE_KEYS = ['password', 'allow', 'timeout', 'max_body', 'access_log'] as const;
 const HASH = /^(\$\w+\$|\{S?SHA\})/;
 
 /** The messages leave out the value, since a pipeline's log may be public. */
@@ -37,8 +37,13 @@ function usersOf({ extension, error }: ServiceContext): readonly string[] | unde
 
 /** What `x-skein` sets for all routes of the service. */
 function optionsOf(context: ServiceContext): Partial<Route> {
-  const { allow, timeout: timeoutSeconds, max_body: bodyLimitBytes } = context.extension;
-  const all = { users: usersOf(context), allow, timeoutSeconds, bodyLimitBytes };
+  const {
+    allow,
+    timeout: timeoutSeconds,
+    max_body: bodyLimitBytes,
+    access_log: hasAccessLog,
+  } = context.extension;
+  const all = { users: usersOf(context), allow, timeoutSeconds, bodyLimitBytes, hasAccessLog };
   return Object.fromEntries(Object.entries(all).filter(([, value]) => value !== undefined));
 }
 

@@ -98,12 +98,15 @@ type Annotations = Readonly<Record<string, string | number | undefined>>;
 
 function annotationsOf(context: ServiceContext, route: Route): Annotations {
   const { redirect, rewrite, timeoutSeconds, requestsPerMinute } = route;
-  const matching = { 'use-regex': isPattern(route) ? 'true' : undefined };
-  if (route.closed !== undefined) return { ...matching, 'denylist-source-range': EVERYONE };
+  const always = {
+    'use-regex': isPattern(route) ? 'true' : undefined,
+    'enable-access-log': route.hasAccessLog === false ? 'false' : undefined,
+  };
+  if (route.closed !== undefined) return { ...always, 'denylist-source-range': EVERYONE };
   const { secret, headers } = uploadsOf(context, route);
   const origin = redirect?.url.startsWith('/') === true ? '$scheme://$host' : '';
   return {
-    ...matching,
+    ...always,
     'auth-type': secret && 'basic',
     'auth-secret': secret?.metadata.name,
     'allowlist-source-range': route.allow?.join(),

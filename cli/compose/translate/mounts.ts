@@ -2,7 +2,12 @@
 
 import type { Volume, VolumeMount } from 'kubernetes-types/core/v1.d.ts';
 import type { ComposeMount, KeyPath } from '../project.ts';
-import { anonymousMount, imageVolumes, type Update } from './anonymous-volumes.ts';
+import {
+  anonymousMount,
+  imageVolumes,
+  type Update,
+  type AnonymousVolume,
+} from './anonymous-volumes.ts';
 import { bindMount } from './bind-mounts.ts';
 import { claimNameOf } from './claims.ts';
 import { quantityOf } from './container.ts';
@@ -54,6 +59,17 @@ function namedMount(context: ServiceContext, mount: ComposeMount): Mounted {
   };
 }
 
+/** A step of `pre_start` works on the anonymous volumes of its service. */
+function anonymousOrShared(
+  context: ServiceContext,
+  volume: AnonymousVolume,
+  update: Update,
+): Mounted | undefined {
+  if (context.stepOf === undefined) return anonymousMount(context, volume, update);
+  const { source, mount, claim } = anonymousMount(context.stepOf, volume, 'none') ?? {};
+  return source && mount && { source, mount, ...(claim && { claim }) };
+}
+
 function mountOf(
   context: ServiceContext,
   mount: ComposeMount,
@@ -64,7 +80,7 @@ function mountOf(
     case 'volume':
       return mount.source
         ? namedMount(context, mount)
-        : anonymousMount(context, { mount, at }, update);
+        : anonymousOrShared(context, { mount, at }, update);
     case 'bind':
       return bindMount(bindOf(context, mount, at), folders);
     case 'tmpfs':
@@ -97,7 +113,7 @@ export interface Mounts {
   readonly volumeMounts: VolumeMount[];
   /** Secrets. */
   readonly uploads: readonly KubeObject[];
-  /** Each is `VOLUME=UID`. */
+  /** Each is `VOLUME=UID` or `VOLUME=UID:GID`. */
   readonly fileOwners: readonly string[];
   readonly needsImageUser: boolean;
   readonly anonymousClaims: readonly KubeObject[];
@@ -151,8 +167,8 @@ export function mountsOf(context: ServiceContext, options: MountOptions): Mounts
     }));
   const all = [
     ...given,
-    ...imageVolumes(context, taken).flatMap(
-      (one) => anonymousMount(context, one, options.update) ?? [],
+    ...imageVolumes(context.stepOf ?? context, taken).flatMap(
+      (one) => anonymousOrShared(context, one, options.update) ?? [],
     ),
     ...emptyFolders,
   ];
@@ -165,7 +181,10 @@ export function mountsOf(context: ServiceContext, options: MountOptions): Mounts
     volumes: [...new Map(named.map(({ name, source }) => [name, { name, ...source }])).values()],
     volumeMounts: named.map(({ name, mount }) => ({ name, ...mount })),
     uploads: all.flatMap(({ object, claim }) => (object && !claim ? object : [])),
-    fileOwners: named.flatMap(({ name, owner }) => (owner === undefined ? [] : `${name}=${owner}`)),
+    fileOwners: named.flatMap(({ name, owner, group }) => {
+      if (group !== undefined) return `${name}=${owner ?? 0}:${group}`;
+      return owner === undefined ? [] : `${name}=${owner}`;
+    }),
     needsImageUser: all.some(({ needsImageUser }) => needsImageUser),
     anonymousClaims: all.flatMap(({ object, claim }) => (object && claim ? object : [])),
     claims: all.flatMap(({ claim }) => claim ?? []),

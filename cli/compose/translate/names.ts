@@ -2,10 +2,14 @@
 
 import { createHash } from 'node:crypto';
 import type { ObjectMeta } from 'kubernetes-types/meta/v1.d.ts';
-import { COMPOSE_PROJECT_LABEL, COMPOSE_REVISION_LABEL } from '../../../actors/index.ts';
+import {
+  COMPOSE_PROJECT_LABEL,
+  COMPOSE_REVISION_LABEL,
+  COMPOSE_SERVICE_LABEL,
+} from '../../../actors/index.ts';
 
 export const PROJECT_LABEL: string = COMPOSE_PROJECT_LABEL;
-export const SERVICE_LABEL = 'skein.dev/compose-service';
+export const SERVICE_LABEL: string = COMPOSE_SERVICE_LABEL;
 export const REVISION_LABEL: string = COMPOSE_REVISION_LABEL;
 
 /** Marks what a deployment stores about the project itself: its images, its versions and its registry login. */

@@ -6,7 +6,7 @@ import type { AppService, KubeObject } from './context.ts';
 import { containerPath } from './extension.ts';
 import { compact, objectName, REVISION_LABEL, SERVICE_LABEL } from './names.ts';
 import { templateOf } from './pod-template.ts';
-import { FILE_OWNERS, HOST_DEVICES } from '../../../actors/index.ts';
+import { FILE_OWNERS, HOST_DEVICES, ULIMITS, UMASK } from '../../../actors/index.ts';
 
 export const ONE_OFF = 'skein.dev/compose-one-off';
 
@@ -73,7 +73,7 @@ export function oneOffPod(service: AppService, run: OneOff): KubeObject {
   ];
   const labels = Object.entries(metadata!.labels!).filter(([label]) => !dropped.includes(label));
   const access = Object.entries(metadata!.annotations ?? {}).filter(([key]) =>
-    [FILE_OWNERS, HOST_DEVICES].includes(key),
+    [FILE_OWNERS, HOST_DEVICES, ULIMITS, UMASK].includes(key),
   );
   const { topologySpreadConstraints: _t, ...settings } = spec;
   return {

@@ -101,7 +101,7 @@ function nameResolution(context: ServiceContext): Partial<PodSpec> {
     else
       error(
         ['extra_hosts', index],
-        `maps ${host} to ${ip}, but a pod may run on any machine: give an IP address`,
+        `maps ${host} to ${ip}, but a pod may run on any machine: give an IP address, or remove the line if nothing uses that name`,
       );
   }
   if (service.dns?.length)

@@ -40,20 +40,37 @@ export function passthroughPortsOf({ service, extension }: ServiceContext): {
   return { https: extension.port ?? behind(443) ?? 443, http: behind(80) };
 }
 
-/** A route without a port leads to the first port of the file, or else to the lowest that the image exposes. */
-function routedPorts(context: ServiceContext): readonly number[] {
-  const { key, service, extension, routes, images } = context;
-  if (extension.tls === 'passthrough' && extension.host !== undefined)
-    return [passthroughPortsOf(context).https];
-  if (extension.port !== undefined && routes.length === 0) return [extension.port];
-  const [written] = [
+/** The port of the routes that name none. That of `x-skein.host` is the first of the file that may serve HTTP. */
+function usualPort({ key, service, routes, images }: ServiceContext): number | undefined {
+  const written = [
     ...(service.expose ?? []).map((one) => Number.parseInt(one, 10)),
     ...(service.ports ?? []).map(({ target }) => target),
   ];
-  const usual = extension.port ?? written ?? images.get(key)?.ports?.[0];
+  const ofImage = images.get(key)?.ports;
+  const all = [...new Set([...written, ...(ofImage ?? [])])];
+  const { portChoice } = routes.find(({ port }) => port === undefined) ?? {};
+  if (portChoice === 'only' && all.length > 1) return 80;
+  const ranked = portChoice === 'lowest' ? all.toSorted((a, b) => a - b) : all;
+  return ranked.find((target) => !isNotHttp({ target })) ?? ranked[0];
+}
+
+/** As for a Git server that publishes its SSH port before that of its site. */
+function wouldServeOtherProtocol({ service, extension }: ServiceContext): boolean {
+  const first = service.ports?.find(({ protocol }) => protocol === 'tcp');
+  return extension.host !== undefined && first !== undefined && isNotHttp(first);
+}
+
+function routedPorts(context: ServiceContext): readonly number[] {
+  const { extension, routes } = context;
+  if (extension.tls === 'passthrough' && extension.host !== undefined)
+    return [passthroughPortsOf(context).https];
+  if (extension.port !== undefined && routes.length === 0) return [extension.port];
+  const usual = extension.port ?? usualPort(context);
   // The routes without a port get the main one, which is the first.
   const isUsualFirst =
-    extension.port !== undefined || routes.some(({ port }) => port === undefined);
+    extension.port !== undefined ||
+    routes.some(({ port }) => port === undefined) ||
+    wouldServeOtherProtocol(context);
   return [isUsualFirst ? usual : undefined, ...routes.map(({ port }) => port)].filter(
     (port) => port !== undefined,
   );

@@ -16,6 +16,8 @@ export interface Route {
   readonly tls: boolean;
   /** Default: the service's main port. */
   readonly port?: number | undefined;
+  /** Which of the exposed ports a proxy takes without `port`: Traefik the lowest, nginx-proxy the only one or else 80. */
+  readonly portChoice?: 'lowest' | 'only';
   /** How the proxy talks to the service. `h2c` is HTTP/2 without TLS. Default: `http`. */
   readonly scheme?: BackendScheme | undefined;
   /** A cookie keeps each visitor with one replica. */
@@ -36,6 +38,7 @@ export interface Route {
   readonly rewrite?: string | undefined;
   readonly timeoutSeconds?: number | undefined;
   readonly bodyLimitBytes?: number | undefined;
+  readonly hasAccessLog?: boolean | undefined;
   readonly requestsPerMinute?: number | undefined;
   /** An empty value removes the header. */
   readonly requestHeaders?: Readonly<Record<string, string>>;

@@ -6,6 +6,7 @@ import {
   isValidAlias,
   RESTART_WITH,
   SHARED_NETWORKS,
+  STOPS_BEFORE,
 } from '../../../actors/index.ts';
 import type { ComposePort, ComposeService } from '../project.ts';
 import type { KubeObject, ServiceContext } from './context.ts';
@@ -18,11 +19,14 @@ import {
   mainPortOf,
   NOT_HTTP,
   passthroughPortsOf,
+  isNotHttp,
 } from './ports.ts';
 import { sharedNetworksOf } from './shared-networks.ts';
 
 /** SMTP and DNS, whose servers commonly relay for private addresses. */
 const TRUSTS_ADDRESSES = new Set([25, 53]);
+
+const NAMED_REPLICAS_LIMIT = 20;
 
 export const fullHostName = ({ hostname, domainname }: ComposeService): readonly string[] =>
   hostname && domainname ? [`${hostname}.${domainname}`.toLowerCase()] : [];
@@ -56,6 +60,32 @@ export function generatedNames({
     .flatMap((network) => [key, service.container_name ?? key].map((name) => `${name}.${network}`));
   const names = [`${model.name}-${key}-1`, ...inNetworks].map((name) => name.toLowerCase());
   return [...new Set(names)].filter(isValidAlias);
+}
+
+/** Docker also has a name for each further replica, and each name of a container with its network. */
+function rareNames(context: ServiceContext): readonly string[] {
+  const {
+    project: { model },
+    key,
+    service,
+  } = context;
+  const count = Math.min(service.deploy?.replicas ?? service.scale ?? 1, NAMED_REPLICAS_LIMIT);
+  const replicas = Array.from({ length: count }, (_, index) => `${model.name}-${key}-${index + 1}`);
+  const inNetworks = Object.entries(service.networks ?? {}).flatMap(([network, settings]) =>
+    [...replicas.slice(0, 1), ...(settings?.aliases ?? [])].map(
+      (name) => `${name}.${model.networks?.[network]?.name ?? network}`,
+    ),
+  );
+  return [...replicas, ...inNetworks].map((name) => name.toLowerCase()).filter(isValidAlias);
+}
+
+/** The names of all services that this one depends on, also through others. */
+function allDependencies({ project, key }: ServiceContext): readonly string[] {
+  const keys = new Set([key]);
+  for (const one of keys)
+    for (const other of Object.keys(project.enabled.services[one]?.depends_on ?? {}))
+      keys.add(other);
+  return [...keys].slice(1).map(objectName);
 }
 
 /** As under Docker, health does not decide whether a service is reachable, as long as no replica is healthy. */
@@ -96,7 +126,20 @@ export function internalServices(
   const ports = declaredPorts(context).map((one) => ({ ...one, targetPort: one.name }));
   const selector = podSelector(context);
   const own = serviceObject(context, name, compact({ clusterIP: 'None', selector, ports }));
-  const further = [...aliases.filter((alias) => !isServiceName(alias)), ...generatedNames(context)];
+  const further = [
+    ...new Set([
+      ...aliases.filter((alias) => !isServiceName(alias)),
+      ...generatedNames(context),
+      ...rareNames(context),
+    ]),
+  ];
+  for (const [network, settings] of Object.entries(service.networks ?? {}))
+    if (settings?.['use_service_name_alias'] === false)
+      context.warn(
+        'no-effect',
+        ['networks', network, 'use_service_name_alias'],
+        "has no effect: the service's name resolves",
+      );
   const restartsWith = Object.entries(service.depends_on ?? {}).flatMap(([key, { restart }]) =>
     restart === true ? objectName(key) : [],
   );
@@ -106,6 +149,7 @@ export function internalServices(
     'skein.dev/dns-aliases': further.join() || undefined,
     ...sharedNetworksAnnotation(context),
     [RESTART_WITH]: restartsWith.join() || undefined,
+    [STOPS_BEFORE]: allDependencies(context).join() || undefined,
     [HOLD_SECONDS]: context.extension.hold?.toString(),
   });
   const externalName = `${name}.${namespace}.svc.cluster.local`;
@@ -152,8 +196,10 @@ function reportBoundPorts(context: ServiceContext): void {
   for (const [index, port] of (context.service.ports ?? []).entries()) {
     if (isAnyAddress(port.host_ip) || isBehindIngress(context, port)) continue;
     const forward = `skein port-forward -n ${context.namespace} deploy/${context.name} ${port.target}`;
+    const isWeb = !isNotHttp(port) && !DATABASE_PORTS.has(port.target);
+    const route = `in place of a reverse proxy, set ${EXTENSION}.host, with \`port: ${port.target}\`; or `;
     const advice = isLoopback(port.host_ip)
-      ? `in place of a reverse proxy, set ${EXTENSION}.host, with \`port: ${port.target}\`; or reach it with \`${forward}\`${hostNetworkAdvice(context, port)}`
+      ? `${isWeb ? route : ''}reach it with \`${forward}\`${hostNetworkAdvice(context, port)}`
       : 'remove the address to publish it on all machines';
     context.warn(
       'not-published',

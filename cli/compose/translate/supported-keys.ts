@@ -23,10 +23,9 @@ const ADDRESS: Rule = [
   'error',
   "pods get their addresses from the cluster. Remove it, and use the service's name where that address occurs",
 ];
-const GROUP: Rule = ['warn', 'the file belongs to the group root, so set `uid` or `mode`'];
 const OTHER_USER: Rule = ['error', "hooks run as the container's user"];
 
-const FILE_MOUNT = { ...honoured('source target mode uid'), gid: GROUP };
+const FILE_MOUNT = honoured('source target mode uid gid');
 const FILE_SOURCE = honoured('name file environment content external');
 const HOOK = { command: true, user: OTHER_USER, privileged: OTHER_USER } as const;
 
@@ -46,7 +45,7 @@ const SERVICE: Rule = {
     `${EXTENSION} annotations cap_add cap_drop command container_name cpus depends_on dns dns_opt dns_search domainname ` +
       'entrypoint environment expose extra_hosts group_add healthcheck hostname image init ipc labels links ' +
       'mem_limit mem_reservation network_mode pid platform privileged profiles pull_policy read_only restart ' +
-      'scale triggers security_opt shm_size stdin_open stop_grace_period sysctls tmpfs tty user working_dir',
+      'scale triggers security_opt shm_size stdin_open stop_grace_period stop_signal sysctls tmpfs tty ulimits umask user working_dir',
   ),
   build: honoured(BUILD_KEYS.join(' ')),
   deploy: DEPLOY,
@@ -60,7 +59,12 @@ const SERVICE: Rule = {
   }),
   configs: each(FILE_MOUNT),
   secrets: each(FILE_MOUNT),
-  networks: each({ aliases: true, ipv4_address: ADDRESS, ipv6_address: ADDRESS }),
+  networks: each({
+    aliases: true,
+    use_service_name_alias: true,
+    ipv4_address: ADDRESS,
+    ipv6_address: ADDRESS,
+  }),
   post_start: each(HOOK),
   pre_stop: each(HOOK),
   devices: each(honoured('source target permissions')),
@@ -74,8 +78,6 @@ const SERVICE: Rule = {
   credential_spec: ['error', 'there are no Windows nodes'],
   external_links: ['warn', 'connect projects with an `external` network'],
   logging: ['warn', 'Skein stores the logs, and `skein logs` shows them'],
-  stop_signal: ['warn', 'set STOPSIGNAL in the Dockerfile'],
-  ulimits: ['warn', "containers get the limits of the machine's container engine"],
   develop: ['warn', 'it is for `docker compose watch`'],
 };
 

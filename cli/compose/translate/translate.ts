@@ -38,8 +38,9 @@ import { updatePolicyOf } from './update-policy.ts';
 import { workloadsOf } from './workload.ts';
 import { conceal } from './concealment.ts';
 import { reportSharedDatabase } from './volume-sharing.ts';
-import { sharedNetworksOf } from './shared-networks.ts';
 import { withCode } from '../../shell/warnings.ts';
+import { proxyNamesOf } from './proxy/proxy-names.ts';
+import { PRE_START_OF } from '../read/pre-start.ts';
 
 /** The keys of the services, each after its dependencies. The reader has refused cycles. */
 export function inStartOrder({ services }: ComposeModel): readonly string[] {
@@ -52,6 +53,8 @@ export function inStartOrder({ services }: ComposeModel): readonly string[] {
   Object.keys(services).forEach(visit);
   return [...ordered];
 }
+
+const SILENT: Reporter = { warn: () => undefined, error: () => undefined };
 
 function contextOf(
   input: TranslationInput,
@@ -67,8 +70,11 @@ function contextOf(
   const routes = handover.routes.filter(
     (route) => route.service === key && extension.host === undefined,
   );
+  const owner = service[PRE_START_OF] as string | undefined;
+  const hasOwner = owner !== undefined && Object.hasOwn(input.project.model.services, owner);
   return {
     ...input,
+    ...(hasOwner && { stepOf: silenced(contextOf(input, owner, SILENT, handover)) }),
     key,
     name: objectName(key),
     service,
@@ -118,11 +124,7 @@ function ownAliases(context: ServiceContext, owners: Map<string, string>): reado
   });
 }
 
-const silenced = (context: ServiceContext): ServiceContext => ({
-  ...context,
-  warn: () => undefined,
-  error: () => undefined,
-});
+const silenced = (context: ServiceContext): ServiceContext => ({ ...context, ...SILENT });
 
 function guessOf(context: ServiceContext): AppService['guess'] {
   if (isOneShot(context)) return isGuessedTask(context) ? 'ends' : undefined;
@@ -232,17 +234,15 @@ function servicesOf(
       folders,
       restartsWith.map((other) => other.input!),
     );
-    const { context, workload, further, container, uploads, mounts, doubt } = decideWorkload(
+    const { context, workload, further, uploads, mounts, doubt } = decideWorkload(
       given,
       { folders, restartsWith },
       input,
     );
     const { claims, anonymousClaims, binds } = mounts;
-    const names =
-      isOneShot(context) && !container.ports && sharedNetworksOf(context).length === 0
-        ? []
-        : internalServices(context, ownAliases(context, owners));
+    const own = internalServices(context, ownAliases(context, owners));
     const http = httpRoutesOf(context);
+    const names = [...own, ...proxyNamesOf(context, http.ingresses)];
     done.set(key, {
       key,
       name,
@@ -254,6 +254,7 @@ function servicesOf(
       binds,
       ...(mounts.needsImageUser && { needsImageUser: true }),
       machine: context.extension.machine,
+      ...(context.stepOf && { precedes: context.stepOf.name }),
       dependencies: dependenciesOf(context, contexts),
       readyTimeoutMs: healthOf(context).readyTimeoutMs,
       guess: guessOf(context),

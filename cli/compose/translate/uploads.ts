@@ -113,7 +113,7 @@ function fileOf(
 export function fileMount(
   context: ServiceContext,
   section: 'configs' | 'secrets',
-  { source, target = source, mode, uid }: ComposeFileMount,
+  { source, target = source, mode, uid, gid }: ComposeFileMount,
   at: KeyPath,
 ): Mounted | undefined {
   const definition = context.project.model[section]![source]!;
@@ -121,14 +121,22 @@ export function fileMount(
   const mountPath = target.startsWith('/') ? target : `${directory}${target}`;
   const mount = { mountPath, subPath: source, readOnly: true };
   const bits = mode === undefined ? READABLE : Number.parseInt(mode, 8);
-  const owner = uid === undefined ? undefined : numericId(String(uid));
-  if (uid !== undefined && owner === undefined)
-    context.error([...at, 'uid'], `is ${JSON.stringify(uid)}, but must be a number`);
+  const idOf = (key: string, given: string | number | undefined): number | undefined => {
+    const id = given === undefined ? undefined : numericId(String(given));
+    if (given !== undefined && id === undefined)
+      context.error([...at, key], `is ${JSON.stringify(given)}, but must be a number`);
+    return id;
+  };
+  const owner = idOf('uid', uid);
+  const group = idOf('gid', gid) || undefined;
   if (definition.external === true) {
     const items = [{ key: definition.name, path: source, mode: bits }];
     const name = existingName(definition.name);
-    if (section === 'configs') return { source: { configMap: { name, items } }, mount };
-    return compact<Mounted>({ source: { secret: { secretName: name, items } }, mount, owner });
+    const volume =
+      section === 'configs'
+        ? { configMap: { name, items } }
+        : { secret: { secretName: name, items } };
+    return compact<Mounted>({ source: volume, mount, owner, group });
   }
   const file = fileOf(context, definition);
   if (typeof file === 'string') {
@@ -143,5 +151,5 @@ export function fileMount(
     modeOf: mode === undefined ? usualMode : () => bits,
     owner,
   });
-  return { ...uploaded, mount };
+  return compact<Mounted>({ ...uploaded, mount, group });
 }

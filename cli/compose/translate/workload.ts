@@ -1,12 +1,19 @@
 // Translates a Compose service into a Deployment, a DaemonSet, a Job or CronJobs.
 
 import type { DeploymentStrategy } from 'kubernetes-types/apps/v1.d.ts';
-import type { PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
-import { AT_START, hookAnnotation, MAY_COMPLETE, FILE_OWNERS } from '../../../actors/index.ts';
+import type { Container, PodSpec, PodTemplateSpec } from 'kubernetes-types/core/v1.d.ts';
+import {
+  READY_ON_RESPONSE,
+  runsDatabaseServer,
+  UNEXPECTEDLY,
+  hookAnnotation,
+  MAY_COMPLETE,
+  FILE_OWNERS,
+} from '../../../actors/index.ts';
 import type { KeyPath } from '../project.ts';
 import type { ClaimMount, KubeObject, ServiceContext } from './context.ts';
 import { cronJobsOf } from './cron-jobs.ts';
-import { deployedWorkloads } from './deployed.ts';
+import { deployedWorkloads, withNextPods } from './deployed.ts';
 import { EXTENSION } from './extension.ts';
 import { compact, hashOf, metadataOf, REVISION_LABEL, selectorOf } from './names.ts';
 import { networkLabels } from './networks.ts';
@@ -15,10 +22,12 @@ import { keepsRunning, OBSERVATIONS, OBSERVED } from './observations.ts';
 import { templateOf } from './pod-template.ts';
 import { replacesProxy } from './proxy/docker-clients.ts';
 import { isProxyLabel } from './proxy/handover.ts';
-import { isOneShot, isServer } from './role.ts';
+import { isOneShot, isServer, awaitedConditions } from './role.ts';
 import { aliasesOf, fullHostName, generatedNames } from './services.ts';
 import { withWritersMark } from './volume-sharing.ts';
 import { hasVariable } from './concealment.ts';
+import { servedUrlOf } from './health.ts';
+import { processAnnotations } from './process-settings.ts';
 
 /** Earlier revisions keep their images and uploads, for `skein rollout undo`. */
 const HISTORY_LIMIT = 3;
@@ -28,35 +37,40 @@ const MIN_READY_SECONDS = 3;
 const JOB_RETRIES = 6;
 const ANNOTATION_KEY = /^([a-z\d]([-a-z\d.]*[a-z\d])?\/)?[a-z\d]([-\w.]{0,61}[a-z\d])?$/i;
 
-/**
- * Ports only suggest a server. The first version may still end at once, as a task does. A version that follows a running
- * one may not, since it would replace a working server.
- */
-function mayEndAtStart(context: ServiceContext): boolean {
-  const { service, extension, routes } = context;
-  if ((service.healthcheck ?? extension.host ?? routes[0]) !== undefined) return false;
-  return deployedWorkloads(context).every((workload) => {
-    const hasServed = (workload.status?.readyReplicas ?? workload.status?.numberReady ?? 0) > 0;
-    return (
-      templateOf(workload).metadata?.annotations?.[MAY_COMPLETE] === AT_START &&
-      !(hasServed && context.isChanged === true)
-    );
-  });
-}
+/** Whether an exit with 0 would be a fault: others wait for the service's health, or its last version has kept running. */
+const isExpectedToRun = (context: ServiceContext): boolean =>
+  awaitedConditions(context).includes('service_healthy') ||
+  deployedWorkloads(context).some(
+    (workload) =>
+      (workload.status?.readyReplicas ?? workload.status?.numberReady ?? 0) > 0 ||
+      templateOf(workload).metadata?.annotations?.[MAY_COMPLETE] === UNEXPECTEDLY,
+  );
 
 /** Under Compose, only `always` and `unless-stopped` restart a container that has exited with 0. */
-function completionOf(context: ServiceContext): string | undefined {
-  const { restart, deploy } = context.service;
+function completionOf(context: ServiceContext, container: Container): string | undefined {
+  const { service, extension, routes } = context;
+  const { restart, deploy } = service;
   const { condition } = deploy?.restart_policy ?? {};
   const isAlways =
     condition === undefined ? /^(always|unless-stopped)$/.test(restart ?? '') : condition === 'any';
-  if (isAlways || context.extension.job !== undefined) return undefined;
+  if (isAlways || extension.job !== undefined) return undefined;
   if (!isServer(context)) return 'true';
-  return mayEndAtStart(context) ? AT_START : undefined;
+  // A site is no task, and neither is the server of a database.
+  if ((extension.host ?? routes[0]) !== undefined || runsDatabaseServer(container))
+    return undefined;
+  return withNextPods(context, MAY_COMPLETE, isExpectedToRun(context) ? UNEXPECTEDLY : 'true');
+}
+
+function firstResponseOf(
+  context: ServiceContext,
+  { readinessProbe }: Container,
+): string | undefined {
+  const url = readinessProbe?.tcpSocket && servedUrlOf(context);
+  return url && withNextPods(context, READY_ON_RESPONSE, url);
 }
 
 /** What a long-running service needs beyond Kubernetes' rules, to behave as it does under Docker. */
-function behaviourOf(context: ServiceContext): Record<string, string> {
+function behaviourOf(context: ServiceContext, container: Container): Record<string, string> {
   const { name, service } = context;
   const [short = '', domain] = service.hostname?.toLowerCase().split('.') ?? [];
   const names = [
@@ -70,7 +84,8 @@ function behaviourOf(context: ServiceContext): Record<string, string> {
   // A name with `dnsrr` is used to find the other replicas.
   const isOwnName = service.deploy?.endpoint_mode !== 'dnsrr' && service.network_mode !== 'host';
   return compact<Record<string, string>>({
-    [MAY_COMPLETE]: completionOf(context),
+    [MAY_COMPLETE]: completionOf(context, container),
+    [READY_ON_RESPONSE]: firstResponseOf(context, container),
     // A health check that calls the service by name must reach its own container, and not the previous version.
     'skein.dev/own-names': isOwnName ? names.join() : undefined,
   });
@@ -179,7 +194,7 @@ function jobOf(context: ServiceContext, template: PodTemplateSpec, replicas: num
 export interface PodParts {
   readonly spec: PodSpec;
   readonly backupCommand: readonly string[] | undefined;
-  /** Each is `VOLUME=UID`. */
+  /** Each is `VOLUME=UID` or `VOLUME=UID:GID`. */
   readonly fileOwners: readonly string[];
   readonly claims: readonly ClaimMount[];
   /** The revisions of the dependencies with `restart: true`. */
@@ -203,7 +218,8 @@ function podTemplateOf(
   const annotations = {
     ...annotationsOf(context, service.labels, ['labels']),
     ...annotationsOf(context, service.annotations, ['annotations']),
-    ...(!isOneShot(context) && behaviourOf(context)),
+    ...(!isOneShot(context) && behaviourOf(context, spec.containers[0]!)),
+    ...processAnnotations(context),
     ...deviceAnnotations(context),
     ...backupHook(backupCommand),
     ...(fileOwners.length > 0 && { [FILE_OWNERS]: fileOwners.join() }),

@@ -135,10 +135,12 @@ const reboot: Command = {
   usage: 'NAME… | --all',
   flags: {
     all: { help: 'all machines of the zone' },
+    'move-volumes': { help: 'first move the volumes of the sites that would stop' },
+    yes: { help: 'let those sites stop, without asking' },
     timeout: { value: 'TIME', help: 'how long each step may take (default: 15m)' },
   },
   asksPeer: true,
-  examples: ['skein machines reboot --all', 'skein machines reboot m2'],
+  examples: ['skein machines reboot --all --move-volumes', 'skein machines reboot m2'],
   run: async ({ args, terminal, session }) => {
     const names = args.positionals;
     const isAll = args.isSet('all') === true;
@@ -146,7 +148,15 @@ const reboot: Command = {
       throw wrongUsage('Name the peers, or give --all.');
     const seconds = secondsFlag(args, 'timeout', '15m');
     const { client } = await session();
-    await rebootMachines({ client, terminal }, { names, stepTimeoutMs: seconds * 1_000 });
+    await rebootMachines(
+      { client, terminal },
+      {
+        names,
+        stepTimeoutMs: seconds * 1_000,
+        movesVolumes: args.isSet('move-volumes') === true,
+        stopsSites: args.isSet('yes') === true,
+      },
+    );
   },
 };
 

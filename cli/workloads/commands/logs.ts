@@ -4,6 +4,7 @@ import { namespaceFlag, selectorFlag, type Command } from '../../shell/command.t
 import { wrongUsage } from '../../shell/failure.ts';
 import { isSearch, type LogOptions } from '../logs/requested-logs.ts';
 import { printLogs } from '../logs/print-logs.ts';
+import { searchFlags, searchOptionsOf } from '../logs/search-flags.ts';
 
 export const logsCommand: Command = {
   name: 'logs',
@@ -16,12 +17,8 @@ export const logsCommand: Command = {
       value: 'TIME',
       help: 'only lines newer than TIME: 30s, 5m, 2h. KIND/NAME then includes deleted pods',
     },
-    until: { value: 'TIME', help: 'only lines older than TIME' },
     all: { short: 'A', aliases: ['all-namespaces'], help: 'search the logs of all namespaces' },
-    grep: { value: 'TEXT', repeatable: true, help: 'only lines with TEXT' },
-    not: { value: 'TEXT', repeatable: true, help: 'only lines without TEXT' },
-    regexp: { value: 'PATTERN', repeatable: true, help: 'only lines that match PATTERN' },
-    around: { short: 'C', value: 'N', help: 'with N lines before and after each' },
+    ...searchFlags,
     node: { value: 'NAME', help: 'only logs of this node' },
     container: { short: 'c', value: 'NAME', help: 'which container, when there are several' },
     'all-containers': { help: 'all containers, one after another' },
@@ -53,11 +50,7 @@ export const logsCommand: Command = {
       timestamps: args.isSet('timestamps'),
       tailLines: args.text('tail') === '-1' ? undefined : args.count('tail'),
       since: args.text('since'),
-      until: args.text('until'),
-      grep: args.texts('grep'),
-      not: args.texts('not'),
-      regexp: args.texts('regexp'),
-      around: args.text('around'),
+      ...searchOptionsOf(args),
       output: args.text('output'),
     };
     const isNamed = (target === undefined) !== (options.selector === undefined);

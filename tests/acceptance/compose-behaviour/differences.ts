@@ -28,6 +28,12 @@ export const DIFFERENCES: Readonly<Record<string, readonly Difference[]>> = {
       answers: { 'default starts again': 'yes' },
     },
   ],
+  life: [
+    {
+      listed: 'A shutdown stops services in the reverse order of `depends_on`',
+      answers: { 'a reboot stops the database last': 'yes' },
+    },
+  ],
   volumes: [
     {
       listed: 'Files outside volumes are lost in a crash',
@@ -65,21 +71,9 @@ export const DIFFERENCES: Readonly<Record<string, readonly Difference[]>> = {
   ],
   limits: [
     {
-      listed: '`ulimits`',
-      answers: { 'limited: limit of open files': 'fails' },
-      warning: /limited.ulimits has no effect/,
-    },
-    {
       listed: '`pids_limit`',
       answers: { 'limited: limit of processes': 'fails' },
       warning: /limited.pids_limit is not supported/,
-    },
-  ],
-  signals: [
-    {
-      listed: '`stop_signal` has no effect',
-      answers: { 'file is stopped with': 'TERM' },
-      warning: /file.stop_signal has no effect/,
     },
   ],
   health: [

@@ -473,6 +473,54 @@ const updates: Scenario = async (project) => {
   );
 };
 
+const life: Scenario = async (project) => {
+  const { define, run, inside, observe } = project;
+  /** A dependency that is stopped at the same time notes its stop first. */
+  const stopping = (name: string, seconds: number, more: object = {}): object => ({
+    ...IDLE,
+    ...LOG,
+    command: sh(
+      `trap 'sleep ${seconds}; echo ${name} >> /log/stops; exit' TERM; hostname >> /log/${name}; ${WAIT}`,
+    ),
+    ...more,
+  });
+  const services = {
+    db: stopping('db', 0),
+    app: stopping('app', 1, { depends_on: ['db'] }),
+    front: stopping('front', 2, { depends_on: ['app'] }),
+  };
+  const seeds = {
+    seed: once('seed', { depends_on: ['db'] }),
+    'exposed-seed': once('exposed-seed', { expose: [80], restart: 'on-failure' }),
+  };
+  define({ ...PROBE, ...CLOCK, ...services, ...seeds }, WITH_LOG);
+  await run(UP);
+  for (const name of ['front', ...Object.keys(seeds)]) await untilStarts(project, name, 1);
+  const takeStops = (): Promise<string> => inside('probe', 'echo $(cat /log/stops); rm /log/stops');
+  const all = Object.keys(services).join(' ');
+
+  await run(`compose restart db`);
+  await untilStarts(project, 'db', 2);
+  await takeStops();
+  await run(`compose stop ${all}`);
+  observe('the order of stop', await takeStops());
+  await run(`compose start ${all}`);
+  await untilStarts(project, 'front', 2);
+  await outlastRestarts(project);
+  await project.reboot();
+  await untilStarts(project, 'db', 4);
+  observe('a reboot stops the database last', (await takeStops()).endsWith('db'));
+  await outlastRestarts(project);
+  observe(
+    'host names after restart, start and a reboot',
+    await inside('probe', 'sort -u /log/db | wc -l'),
+  );
+  for (const name of Object.keys(seeds))
+    observe(`starts of ${name}`, await startsOf(project, name));
+  await run(`compose down; ${UP} probe`);
+  observe('the order of down', await takeStops());
+};
+
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   exits,
   volumes,
@@ -484,4 +532,5 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   health,
   updates,
   reboot,
+  life,
 };

@@ -9,6 +9,7 @@ const WP_CONFIG = `<?php
 foreach (['HOST', 'USER', 'PASSWORD', 'NAME'] as $key) define("DB_$key", getenv("WORDPRESS_DB_$key"));
 define('WP_HTTP_BLOCK_EXTERNAL', true);
 define('DISABLE_WP_CRON', true);
+if (($_SERVER['HTTP_X_FORWARDED_PROTO'] ?? '') == 'https') $_SERVER['HTTPS'] = 'on';
 $table_prefix = 'wp_';
 defined('ABSPATH') || define('ABSPATH', __DIR__ . '/');
 require_once ABSPATH . 'wp-settings.php';`;
@@ -62,7 +63,7 @@ export const WORDPRESS: Application = {
     const [, id] = /<string>(\d+)</.exec(await call(run, 'wp.newPost', post))!;
     const bits = `<base64>${Buffer.from(file).toString('base64')}</base64>`;
     const upload = { name: `${title}.txt`, type: 'text/plain', bits };
-    const [url] = /http:[^<]+\.txt/.exec(await call(run, 'wp.uploadFile', upload))!;
+    const [url] = /https?:[^<]+\.txt/.exec(await call(run, 'wp.uploadFile', upload))!;
     return async () => {
       const { content } = JSON.parse(
         await run(`${CURL} "$URL/?rest_route=/wp/v2/posts/${id}"`),

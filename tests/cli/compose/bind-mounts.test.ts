@@ -350,7 +350,7 @@ describe('an uploaded file', () => {
     assert.deepEqual([...app.warnings, ...app.errors], []);
     const template = templateOf(app.services[0]!.workload);
     const { name, secret } = template.spec!.volumes![0]!;
-    return [secret!.items![0]!.mode, fileOwnerOf(template, name)];
+    return [secret!.items![0]!.mode, fileOwnerOf(template, name).user];
   }
   const SECRET = { secrets: ['own'] };
   const PRIVATE = { isPrivate: true };

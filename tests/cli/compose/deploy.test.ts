@@ -35,7 +35,7 @@ describe('the volume of a Compose project', () => {
   for (const command of ['deploy', 'undeploy']) {
     it(`is deleted by ${command} only with --delete-volumes`, async () => {
       writeProject({ services: { web: IDLE } });
-      await skein(command);
+      await skein(command, ...(command === 'deploy' ? ['--empty-volumes'] : []));
       deepEqual(claims(), ['data']);
       await skein(command, '--delete-volumes');
       deepEqual(claims(), []);

@@ -71,7 +71,7 @@ describe('a guess about a Compose service', () => {
     assert.equal(workloadOf(`restart: 'no', command: b`, ended).kind, 'Job');
   });
 
-  it('lets a service with ports end at its start, unless it replaces a running version', () => {
+  it('lets a service with ports end, which is unexpected if it replaces a running version', () => {
     const completion = (keys: string, input?: Partial<TranslationInput>): string | undefined =>
       podOf(keys, input).metadata!.annotations!['skein.dev/may-complete'];
     const serving = { deployed: [{ ...workloadOf('expose: [80]'), status: { readyReplicas: 1 } }] };
@@ -81,7 +81,7 @@ describe('a guess about a Compose service', () => {
         completion('expose: [80]', serving),
         completion('expose: [80], command: x', serving),
       ],
-      ['at-start', 'at-start', undefined],
+      ['true', 'true', 'unexpectedly'],
     );
   });
 });

@@ -135,7 +135,7 @@ describe('the translation of a Compose project', () => {
     assert.equal(own!.metadata.name, 'my-db');
     assert.equal(
       own!.metadata.annotations!['skein.dev/dns-aliases'],
-      'my_db,shop-my_db-1,my_db.shop_default,store.shop_default',
+      'my_db,shop-my_db-1,my_db.shop_default,store.shop_default,shop-my_db-1.shop_default',
     );
     assert.deepEqual(
       [alias!.metadata.name, alias!.spec!['externalName']],

@@ -33,6 +33,7 @@ export function translate(
     profiles: [],
     services: [],
     environment: variables,
+    isForCluster: true,
   };
   const project = readProject(request, (path) =>
     path === `${directory}/compose.yaml` ? Buffer.from(text) : undefined,

@@ -93,8 +93,8 @@ async function nat(start: Start): Promise<void> {
 /** A running peer's own address changes. Then the home zone of a namespace is lost, and comes back. */
 async function failover(start: Start): Promise<void> {
   let paris = await start('b', ['--zone=paris']);
-  await must(paris, 'spread', 'shop');
   let aws = await start('d', joining(PUBLIC_ADDRESS.b), await tokenFor(paris, 'aws'));
+  await must(paris, 'spread', 'shop');
   const office = await start('a', joining(PUBLIC_ADDRESS.b), await tokenFor(paris, 'office'));
   await untilAllowed(paris, 'get', 'pods', '-n', 'shop', '--zone', 'office');
   await untilAllowed(office, 'create', 'configmap', 'from-office', '-n', 'shop');

@@ -37,6 +37,7 @@ const LEFT_OUT: Readonly<Record<string, readonly string[]>> = {
     'compose run',
   ],
   'It is one write of a setting or a credential, and moves nothing itself.': [
+    'compose env',
     'credential create',
     'credential revoke',
     'rebalance',

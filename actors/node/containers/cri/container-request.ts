@@ -24,6 +24,11 @@ const STREAMS_ANNOTATION = 'skein.dev/streams';
 /** The image name in the manifest. If it changes later, the container must be replaced. */
 const IMAGE_ANNOTATION = 'skein.dev/image';
 
+const STOP_SIGNAL_ANNOTATION = 'skein.dev/container-stop-signal';
+
+export const stopSignalOf = (annotations: Readonly<Record<string, string>>): string | undefined =>
+  annotations[STOP_SIGNAL_ANNOTATION];
+
 /** The path below the pod's log directory. */
 export const logFile = (name: string, attempt: number): string => join(name, `${attempt}.log`);
 
@@ -88,6 +93,7 @@ export function containerRequest(
     annotations: {
       ...config.annotations,
       [STREAMS_ANNOTATION]: tty ? 'tty' : 'pipes',
+      ...(stopSignal === undefined ? {} : { [STOP_SIGNAL_ANNOTATION]: stopSignal }),
       ...(imageName === undefined ? {} : { [IMAGE_ANNOTATION]: imageName }),
     },
     logPath: logFile(name, attempt),

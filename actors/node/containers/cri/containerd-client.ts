@@ -1,4 +1,4 @@
-// The client for containerd's native API, on the same socket as CRI: image content, image names and snapshots.
+// The client for containerd's native API, on the same socket as CRI: images, snapshots, and what CRI cannot ask of a container.
 
 import { Readable, type Writable } from 'node:stream';
 import { Client, credentials, Metadata, status, type ServiceError } from '@grpc/grpc-js';
@@ -61,6 +61,14 @@ const MESSAGES = {
     Snapshot: {
       fields: { snapshotter: text(1), key: text(2), parent: text(3), labels: labels(4) },
     },
+    ById: { fields: { id: text(1) } },
+    Any: { fields: { typeUrl: text(1), value: { type: 'bytes', id: 2 } } },
+    Container: { fields: { id: text(1), spec: { type: 'Any', id: 5 } } },
+    ContainerAnswer: { fields: { container: { type: 'Container', id: 1 } } },
+    ContainerChange: {
+      fields: { container: { type: 'Container', id: 1 }, updateMask: { type: 'Mask', id: 2 } },
+    },
+    Kill: { fields: { containerId: text(1), signal: { type: 'uint32', id: 3 } } },
     Mount: { fields: { type: text(1), source: text(2), options: texts(4) } },
     Mounts: { fields: { mounts: { rule: 'repeated', type: 'Mount', id: 1 } } },
   },
@@ -77,6 +85,9 @@ const CALLS = {
   createImage: ['images.v1.Images/Create', 'ImageAnswer', 'ImageAnswer'],
   updateImage: ['images.v1.Images/Update', 'Change', 'ImageAnswer'],
   deleteImage: ['images.v1.Images/Delete', 'ByName', 'Empty'],
+  getContainer: ['containers.v1.Containers/Get', 'ById', 'ContainerAnswer'],
+  updateContainer: ['containers.v1.Containers/Update', 'ContainerChange', 'Empty'],
+  kill: ['tasks.v1.Tasks/Kill', 'Kill', 'Empty'],
   createLease: ['leases.v1.Leases/Create', 'Lease', 'LeaseAnswer'],
   deleteLease: ['leases.v1.Leases/Delete', 'ByName', 'Empty'],
   view: ['snapshots.v1.Snapshots/View', 'Snapshot', 'Mounts'],

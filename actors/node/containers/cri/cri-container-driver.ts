@@ -136,6 +136,7 @@ export function createCriContainerDriver(options: CriDriverOptions): ContainerDr
   const logDirectories = createPodLogDirectories(logs, options.varLog, log);
   const part = {
     client,
+    containerd,
     table,
     fences,
     owner,

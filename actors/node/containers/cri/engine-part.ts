@@ -1,5 +1,6 @@
 // The dependencies that the modules of the `cri` driver share.
 
+import type { ContainerdClient } from './containerd-client.ts';
 import type { EngineMachine } from './container-request.ts';
 import type { CriClient } from './cri-client.ts';
 import type { LogName } from '../../../objects/logs/log-inbox.ts';
@@ -12,6 +13,7 @@ import type { PodLogDirectories } from './var-log.ts';
 
 export interface CriDependencies {
   readonly client: CriClient;
+  readonly containerd: ContainerdClient;
   readonly table: EngineTable;
   readonly fences: PodFences;
   /** The label value that distinguishes this peer's pods from other pods in the engine. */

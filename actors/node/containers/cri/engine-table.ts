@@ -6,7 +6,7 @@
 import { createSingleFlight, ok, type Result } from '../../../../runtime/index.ts';
 import type { ContainerStatus } from '../driver/container-driver.ts';
 import { exitAtDeadline } from '../driver/graceful-stop.ts';
-import { isTerminal } from './container-request.ts';
+import { isTerminal, stopSignalOf } from './container-request.ts';
 import { requestStop } from './container-stop.ts';
 import type { CriClient } from './cri-client.ts';
 import { stateOf, statusOf, vanished } from './engine-status.ts';
@@ -22,6 +22,7 @@ export interface HeldContainer {
   readonly status: ContainerStatus;
   readonly sandboxId: string;
   readonly isTerminal: boolean;
+  readonly stopSignal?: string | undefined;
 }
 
 export interface EngineTable {
@@ -129,7 +130,15 @@ export function createEngineTable(options: EngineTableOptions): EngineTable {
     }
     if (status === null || known?.status.state === 'exited') return ok(known);
     const explained = await explain(statusOf(status));
-    return ok(enter({ status: explained, sandboxId, isTerminal: isTerminal(status.annotations) }));
+    const { annotations } = status;
+    return ok(
+      enter({
+        status: explained,
+        sandboxId,
+        isTerminal: isTerminal(annotations),
+        stopSignal: stopSignalOf(annotations),
+      }),
+    );
   };
   const takeContainers = async (
     listed: readonly Container[],

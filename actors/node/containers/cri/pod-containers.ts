@@ -30,6 +30,7 @@ import type { GracefulStop } from '../driver/graceful-stop.ts';
 import type { FencedStop } from './fence/fence-files.ts';
 import type { PodIds } from './pod-fences.ts';
 import { podLogDirectory, sandboxConfig } from './sandbox-config.ts';
+import { applyProcessSettings, sendSignal } from './process-settings.ts';
 
 const CREATE_TIMEOUT_MS = 60_000;
 const START_TIMEOUT_MS = 60_000;
@@ -81,7 +82,7 @@ export function createPodContainers(part: CriDependencies): PodContainers {
   };
 
   const stop = async (id: string, graceMs: number): Promise<Result<void>> => {
-    const stopped = await requestStop(client, id, graceMs);
+    const stopped = await requestStop(client, id, await stopByOwnSignal(part, id, graceMs));
     if (!stopped.ok && stopped.error.details['isSlow'] === true) return stopped;
     const exited = await awaitExit(table, id);
     return exited.ok || stopped.ok || stopped.error.code === 'not-found' ? exited : stopped;
@@ -121,12 +122,19 @@ export function createPodContainers(part: CriDependencies): PodContainers {
       );
       if (created.ok) {
         const id = created.value.containerId;
-        const heeded = await heedsStopSignal(client, id, config);
-        if (!heeded.ok) return heeded;
+        const heeded = await heedsStopSignal(part, id, config);
+        const applied = heeded.ok
+          ? await applyProcessSettings(part.containerd, id, config)
+          : heeded;
+        if (!applied.ok) {
+          await client.call('RemoveContainer', { containerId: id }, REMOVE_TIMEOUT_MS);
+          return applied;
+        }
         table.add({
           status: { id, podUid, name, attempt, state: 'created', startedAtMs: 0, logPath },
           sandboxId: held.id,
           isTerminal: config.tty ?? false,
+          stopSignal: config.stopSignal,
         });
         return ok(id);
       }
@@ -191,20 +199,35 @@ async function awaitExit(table: CriDependencies['table'], id: string): Promise<R
   }
 }
 
-/**
- * An older engine ignores this field and would stop the container with another signal. So the status of the new
- * container is checked for the signal.
- */
+/** Most releases of containerd ignore CRI's stop signal. Resolves with the part of the grace period that the engine gets. */
+async function stopByOwnSignal(
+  { table, containerd }: CriDependencies,
+  id: string,
+  graceMs: number,
+): Promise<number> {
+  const { stopSignal } = table.container(id) ?? {};
+  if (stopSignal === undefined || graceMs === 0 || !(await sendSignal(containerd, id, stopSignal)))
+    return graceMs;
+  const untilMs = performance.now() + graceMs;
+  while (performance.now() < untilMs) {
+    await delay(EXIT_POLL_MS);
+    const seen = await table.inspect(id);
+    if (seen.ok && seen.value?.status.state !== 'running') break;
+  }
+  return 0;
+}
+
+/** An older engine other than containerd would stop the container with another signal, which its status shows. */
 async function heedsStopSignal(
-  { call }: CriDependencies['client'],
+  { client: { call }, containerd }: CriDependencies,
   containerId: string,
   { stopSignal }: ContainerConfig,
 ): Promise<Result<void>> {
-  if (stopSignal === undefined) return ok(undefined);
+  if (stopSignal === undefined || (await containerd.call('getContainer', { id: containerId })).ok)
+    return ok(undefined);
   const made = await call('ContainerStatus', { containerId });
   if (made.ok && made.value.status?.stopSignal === requestedSignal(stopSignal))
     return ok(undefined);
-  await call('RemoveContainer', { containerId }, REMOVE_TIMEOUT_MS);
   if (!made.ok) return made;
   const why = `lifecycle.stopSignal: this container engine cannot stop a container with ${stopSignal}; remove the field, set STOPSIGNAL in the image, or upgrade the engine`;
   return failed(new SkeinError('unsupported', why));

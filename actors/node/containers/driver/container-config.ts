@@ -1,5 +1,7 @@
 // The configuration of one container instance. Pure data; a restart is a new instance with the next attempt.
 
+import type { ProcessSettings } from '../../../kinds/pod/process-settings.ts';
+
 /** A file or directory of the machine that is mounted in a container. */
 export interface Mount {
   readonly hostPath: string;
@@ -76,7 +78,7 @@ export interface ContainerSecurity {
   readonly seesWholeProc?: boolean;
 }
 
-export interface ContainerConfig {
+export interface ContainerConfig extends ProcessSettings {
   readonly podUid: string;
   readonly name: string;
   /** 0 for the first instance of a container. */
@@ -112,8 +114,6 @@ export interface ContainerConfig {
   readonly annotations?: Readonly<Record<string, string>>;
   readonly resources?: ContainerResources;
   readonly security?: ContainerSecurity;
-  /** Such as `SIGUSR1`. Default: the image's stop signal, or else SIGTERM. */
-  readonly stopSignal?: string;
   /** For an ephemeral container: the id of the running instance whose pid namespace it joins. */
   readonly target?: string;
   /**

@@ -29,6 +29,7 @@ import { dnsConfigOf, type ClusterDns } from './pod-dns.ts';
 import { kernelHostname } from './pod-hostname.ts';
 import { graceMsOf } from '../pod/pod-state.ts';
 import { declaredPorts } from '../pod/prober.ts';
+import { processSettingsOf } from '../../../kinds/pod/process-settings.ts';
 
 /** The facts about its node that a pod may need. */
 export interface PodNode extends NodeMemory {
@@ -166,6 +167,7 @@ export function containerConfigOf(
     ...(imageMounts.value.length === 0 ? {} : { imageMounts: imageMounts.value }),
     resources: resourcesOf(pod, container, node),
     security: security.value,
+    ...(container.name === pod.spec?.containers[0]?.name && processSettingsOf(pod)),
     ...(stopSignal === undefined ? {} : { stopSignal }),
     ...(target === undefined ? {} : { target }),
     // The zone creates a successor only after the last change of this pod, so the successor gets a higher revision.

@@ -5,6 +5,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { withoutLeadingZeros } from '../../../values/ip-addresses.ts';
 import type { PodNode } from './container-plan.ts';
 import { domainNameOf, hostnameOf } from './pod-hostname.ts';
+import { isComposePod } from '../../../kinds/pod/compose-pod.ts';
 
 /**
  * Programs recognise by the first line that the file does not come from the image, so the text must be that of
@@ -38,8 +39,16 @@ export function hostsFile(
   const full =
     domainNameOf(pod, node.clusterDomain) ??
     (further[0]?.startsWith(`${hostname}.`) === true ? further[0] : undefined);
-  const names = [...new Set([full, hostname, ...further])].filter((name) => name !== undefined);
-  const lines = addresses.map((address) => `${address}\t${names.join('\t')}\n`);
+  // Under Docker, the entries of `extra_hosts` come first.
+  const given = isComposePod(pod)
+    ? (pod.spec?.hostAliases ?? []).flatMap(({ hostnames }) => hostnames)
+    : [];
+  const names = [...new Set([full, hostname, ...further])].filter(
+    (name) => name !== undefined && !given.includes(name),
+  );
+  const lines = (names.length === 0 ? [] : addresses).map(
+    (address) => `${address}\t${names.join('\t')}\n`,
+  );
   const own = nodeHosts === undefined ? `${OWN}${lines.join('')}` : `${HOST_NETWORK}${nodeHosts}`;
   const aliases = (pod.spec?.hostAliases ?? []).map(
     ({ ip, hostnames = [] }) => `${withoutLeadingZeros(ip ?? '')}\t${hostnames.join('\t')}\n`,

@@ -9,6 +9,7 @@ import { waitToRestart } from '../pod/container-steps.ts';
 import { isReady, isSetUp, isStarted, specOf } from '../pod/pod-state.ts';
 import type { ContainerLifecycle, PodLifecycle } from '../pod/pod-state.ts';
 import { hasSucceeded, isRestarted, staysExited } from '../pod/restart-rules.ts';
+import { isPodCompleted } from '../../../kinds/pod/pod-completion.ts';
 
 /** `driver` is the prefix of the containerID: `process://…`. */
 export function containerStatus(
@@ -22,6 +23,10 @@ export function containerStatus(
   const isWaiting = isBackingOff(pod, life, container, nowMs);
   const previous = isWaiting && run.type === 'exited' ? run : last;
   const id = run.type === 'running' || run.type === 'exited' ? run.id : previous?.id;
+  let state = isWaiting ? backOff(pod, container) : stateOf(life, container, driver);
+  // The container has run in an earlier pod, or before a reboot.
+  if (state.waiting !== undefined && isPodCompleted(pod))
+    state = { terminated: { exitCode: 0, reason: 'Completed' } };
   return {
     name,
     image: specOf(pod, name)?.image ?? '',
@@ -29,7 +34,7 @@ export function containerStatus(
     ready: role === 'init' ? hasSucceeded(container) : role !== 'ephemeral' && isReady(container),
     started: role !== 'ephemeral' && isStarted(container),
     restartCount: Math.max(0, attempt),
-    state: isWaiting ? backOff(pod, container) : stateOf(life, container, driver),
+    state,
     lastState:
       previous === undefined ? {} : { terminated: terminated(previous.id, previous.exit, driver) },
     ...(id === undefined ? {} : { containerID: `${driver}://${id}` }),

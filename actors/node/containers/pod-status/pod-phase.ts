@@ -6,6 +6,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import { isAtRest, isInitialized } from '../pod/pod-state.ts';
 import type { ContainerLifecycle, PodLifecycle } from '../pod/pod-state.ts';
 import { hasSucceeded } from '../pod/restart-rules.ts';
+import { isPodCompleted } from '../../../kinds/pod/pod-completion.ts';
 
 export type PodPhase = NonNullable<PodStatus['phase']>;
 
@@ -18,7 +19,9 @@ export function phaseOf(pod: Stored<'Pod'>, life: PodLifecycle): PodPhase {
     const isGood = ending.failure === undefined && mains.length > 0 && mains.every(hasSucceeded);
     return isGood ? 'Succeeded' : 'Failed';
   }
-  return isInitialized(life) && mains.every(hasBegun) ? 'Running' : 'Pending';
+  return isPodCompleted(pod) || (isInitialized(life) && mains.every(hasBegun))
+    ? 'Running'
+    : 'Pending';
 }
 
 /** Whether any instance of the container has started and completed its postStart hook. */

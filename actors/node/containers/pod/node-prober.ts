@@ -51,14 +51,21 @@ function runProbe(
   }
 }
 
-function probeByTcp({ host, port }: TcpTarget, signal: AbortSignal): Promise<string | undefined> {
+function probeByTcp(
+  { host, port, request }: TcpTarget,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port, signal });
-    socket.on('error', reject);
-    socket.on('connect', () => {
+    const succeed = (): void => {
       socket.destroy();
       resolve(undefined);
-    });
+    };
+    socket.on('error', (error: NodeJS.ErrnoException) =>
+      error.code === 'ECONNRESET' && request !== undefined ? succeed() : reject(error),
+    );
+    socket.on('connect', () => (request === undefined ? succeed() : socket.write(request)));
+    socket.on('data', succeed).on('end', succeed);
   });
 }
 

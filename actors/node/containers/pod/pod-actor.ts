@@ -23,7 +23,7 @@ import {
   messagesOfServers,
   type PodEventMessage,
 } from './event-messages.ts';
-import { probeTarget, revealed } from './prober.ts';
+import { probeTarget, revealed, awaitingResponse } from './prober.ts';
 import { missingPullSecrets } from '../../../objects/images/pull-credentials.ts';
 import type { ProbeOutcome } from './probe-result.ts';
 import { withTerminationMessage } from './termination-message.ts';
@@ -307,10 +307,13 @@ function runProbe(
     happened({ type: 'probed', name, kind, id, outcome });
   const target = probeTarget(probe, spec, id, lifecycle.sandbox.sandbox);
   if (!target.ok) return ctx.self.tell(probed({ unknown: target.error.message }));
+  const { probes } = lifecycle.containers.find((container) => container.name === name) ?? {};
+  const isUnready = kind === 'readiness' && probes?.readiness?.verdict !== 'success';
+  const asked = isUnready ? awaitingResponse(target.value, pod) : target.value;
   ctx.run(
     async (signal): Promise<ProbeOutcome> => {
       const endWatch = driver.watchFreezes?.(id);
-      const outcome = await prober.probe(revealed(target.value, spec, state), signal);
+      const outcome = await prober.probe(revealed(asked, spec, state), signal);
       const wasFrozen = endWatch?.() === true;
       return wasFrozen && typeof outcome === 'string'
         ? { unknown: 'the container was frozen for a backup' }

@@ -11,6 +11,7 @@ import type { Stored } from '../../../kinds/kinds.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
 import { revealCommand } from '../../../kinds/pod/concealed-command.ts';
 import { isClosed } from '../../../objects/store/sealing/closed-secret.ts';
+import { firstRequestOf } from '../../../kinds/pod/first-response.ts';
 
 export type ProbeTarget =
   | {
@@ -39,6 +40,8 @@ export type ProbeTarget =
       readonly type: 'tcp';
       readonly host: string;
       readonly port: number;
+      /** The probe sends this, and waits until the program sends anything or closes the connection. */
+      readonly request?: string;
       readonly timeoutMs: number;
     }
   | {
@@ -77,6 +80,17 @@ export const probeTarget = (
   sandbox: Pick<PodSandbox, 'address' | 'ports'>,
 ): Result<ProbeTarget> =>
   handlerTarget(expanded(probe, container), timeoutMs(probe), container, containerId, sandbox);
+
+/** A first page may have to fill caches. */
+const FIRST_RESPONSE_TIMEOUT_MS = 30_000;
+
+/** For the readiness probe of a container that is not ready. Servers such as gunicorn listen before they can answer. */
+export function awaitingResponse(target: ProbeTarget, pod: Stored<'Pod'>): ProbeTarget {
+  const request = firstRequestOf(pod);
+  return target.type === 'tcp' && request !== undefined
+    ? { ...target, request, timeoutMs: FIRST_RESPONSE_TIMEOUT_MS }
+    : target;
+}
 
 /** The target with the real words of a command that is concealed in one of the container's Secrets. */
 export function revealed(

@@ -13,6 +13,7 @@ export interface WrittenFile {
   readonly content: Uint8Array;
   readonly mode: number;
   readonly user?: number;
+  readonly group?: number;
 }
 
 /** The user of a pod's processes, if the engine chose one. */

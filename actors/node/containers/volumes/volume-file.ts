@@ -27,6 +27,7 @@ export interface VolumeFile {
   readonly mode: number;
   /** The only user who may read the file; if absent, the mode decides. */
   readonly user?: number;
+  readonly group?: number;
 }
 
 /** The objects from which volumes are planned. */

@@ -55,13 +55,13 @@ function plan(pod: Stored<'Pod'>, volume: Volume, sources: VolumeDependencies): 
   const { emptyDir, configMap, secret, downwardAPI, projected, hostPath } = volume;
   const { persistentVolumeClaim, ephemeral } = volume;
   if (emptyDir !== undefined) return ok(emptyPlan(pod, emptyDir));
-  if (configMap !== undefined) return files(configMapFiles(pod, configMap, sources), false);
+  const owner = fileOwnerOf(pod, volume.name);
+  const owned = (found: Result<readonly VolumeFile[]>): Result<readonly VolumeFile[]> =>
+    found.ok ? ok(found.value.map((file) => ({ ...file, ...owner }))) : found;
+  if (configMap !== undefined) return files(owned(configMapFiles(pod, configMap, sources)), false);
   if (secret !== undefined) {
     const { secretName, ...rest } = secret;
-    const found = secretFiles(pod, { name: secretName ?? '', ...rest }, sources);
-    const user = fileOwnerOf(pod, volume.name);
-    if (!found.ok || user === undefined) return files(found, true);
-    return files(ok(found.value.map((file) => ({ ...file, user }))), true);
+    return files(owned(secretFiles(pod, { name: secretName ?? '', ...rest }, sources)), true);
   }
   if (downwardAPI !== undefined) return files(downwardFiles(pod, downwardAPI, sources), false);
   if (projected !== undefined) return files(projectedFiles(pod, projected, sources), true);

@@ -36,6 +36,8 @@ import { command, masterAt, watchEnd, type ProxyMaster } from './proxy-console.t
 import { createProxyWorkers } from './proxy-workers.ts';
 import { createProgramWatch, programOf, type ProgramState } from './replaced-program.ts';
 import { createTrafficMeter } from './traffic-meter.ts';
+import { createAccessReceiver } from './access-receiver.ts';
+import { ACCESS_SOCKET } from '../access-log.ts';
 
 const MASTER_SOCKET = 'master.sock';
 const PID_FILE = 'haproxy.pid';
@@ -69,6 +71,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
   const { directory, clock } = options;
   const at = (name: string): string => join(directory, name);
   const meter = createTrafficMeter(at(ADMIN_SOCKET));
+  const access = createAccessReceiver(at(ACCESS_SOCKET), clock);
   const workers = createProxyWorkers(at(MASTER_SOCKET));
   const programs = createProgramWatch(directory, clock);
   let installed: ProgramState = CURRENT;
@@ -218,6 +221,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     }
     await prepare();
     const site = await supportedPart(program, wanted);
+    await access.follow(site.sections, ownUser()?.group);
     heldSections ??= Object.keys(known?.site.maps.holds ?? {});
     const addresses = options.addresses();
     const settings = { directory, addresses, ports: options.ports, user: ownUser() };
@@ -279,6 +283,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
     traffic: meter.read,
     serverTraffic: meter.serverTotals,
     onFailures: meter.onFailures,
+    onRequests: access.onRequests,
     activity: workers.activity,
     programProblem: () => ('why' in installed ? installed.why : undefined),
     serve: (site) =>
@@ -310,6 +315,7 @@ export function createHaproxy(options: HaproxyOptions): HttpProxy {
         while (clock.monotonicMs() < untilMs && isAlive(directory, PID_FILE, master?.pid)) {
           await wait(clock, POLL_INTERVAL_MS);
         }
+        access.close();
         await rm(directory, { recursive: true, force: true });
         // The parent directory was created for the proxy; it stays if the peer has other files in it.
         await rmdir(dirname(directory)).catch(() => undefined);

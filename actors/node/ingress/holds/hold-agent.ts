@@ -12,6 +12,7 @@ import type { HoldTable } from './hold-table.ts';
 import type { LocalPods } from './local-pods.ts';
 import { podResponses, type PodResponseDependencies } from './pod-responses.ts';
 import { isReachable, podsByAddress } from './service-readiness.ts';
+import type { CutRequests } from './cut-requests.ts';
 
 const POLL_INTERVAL_MS = 50;
 
@@ -20,6 +21,7 @@ type State = HoldResponse['state'];
 export interface HoldAgentDependencies extends PodResponseDependencies {
   readonly table: HoldTable;
   readonly pods: LocalPods;
+  readonly cuts: CutRequests;
 }
 
 export function createHoldAgent(
@@ -27,11 +29,12 @@ export function createHoldAgent(
 ): (request: HoldRequest) => Promise<HoldResponse> {
   const { table, pods, proxy, clock } = deps;
 
-  async function untilDone(read: () => Promise<State>): Promise<HoldResponse> {
+  async function untilDone(read: () => Promise<HoldResponse>): Promise<HoldResponse> {
     const endMs = clock.monotonicMs() + POLL_TIMEOUT_MS;
     for (;;) {
-      const state = await read();
-      if (state === 'done' || clock.monotonicMs() + POLL_INTERVAL_MS >= endMs) return { state };
+      const response = await read();
+      if (response.state === 'done' || clock.monotonicMs() + POLL_INTERVAL_MS >= endMs)
+        return response;
       await wait(clock, POLL_INTERVAL_MS);
     }
   }
@@ -39,13 +42,13 @@ export function createHoldAgent(
   async function drainState(
     sections: readonly string[],
     isMeant: (server: ServerActivity) => boolean = () => true,
-  ): Promise<State> {
+  ): Promise<HoldResponse> {
     const workers = await proxy.activity(sections);
-    if (workers === undefined) return 'behind';
-    const isBusy = workers.some(({ servers }) =>
-      servers.some((one) => one.running > 0 && isMeant(one)),
-    );
-    return isBusy ? 'busy' : 'done';
+    if (workers === undefined) return { state: 'behind' };
+    const running = workers
+      .flatMap(({ servers }) => servers.filter(isMeant))
+      .reduce((sum, server) => sum + server.running, 0);
+    return { state: running > 0 ? 'busy' : 'done', running };
   }
 
   async function returnState(namespace: string, { awaited, stopped }: Hold): Promise<State> {
@@ -63,7 +66,7 @@ export function createHoldAgent(
       }
       case 'check':
         await table.renew(namespace, request.hold, true);
-        return untilDone(() => returnState(namespace, request.hold));
+        return untilDone(async () => ({ state: await returnState(namespace, request.hold) }));
       case 'restart': {
         await table.renew(namespace, request.hold, true);
         const restarted = await pods.restart(request.hold.id, namespace, request.clients);
@@ -80,7 +83,7 @@ export function createHoldAgent(
         return untilDone(() => drainState(sections, ({ address }) => addresses.includes(address)));
       }
       case 'pauses': {
-        const all = table.pauses(request.withinMs);
+        const all = [...table.pauses(request.withinMs), ...deps.cuts.reports(request.withinMs)];
         return {
           state: 'done',
           pauses: all.filter((one) => namespace === '' || one.namespace === namespace),

@@ -100,6 +100,8 @@ const pause = z.object({
   /** Requests that waited, and have had no response long after their release. */
   unanswered: z.number(),
   hasExpired: z.boolean(),
+  /** The requests that were still running when a pod got its stop signal, and its Compose service or its name. */
+  cut: z.object({ stopped: name, requests: z.number() }).optional(),
 });
 export type PauseReport = z.infer<typeof pause>;
 
@@ -110,12 +112,16 @@ const podResponses = z.object({
   isProbe: z.boolean(),
   responses: z.number(),
   failures: z.number(),
+  /** The requests in progress. */
+  running: z.number().optional(),
 });
 export type PodResponses = z.infer<typeof podResponses>;
 
 export const holdResponse = z.object({
   /** `busy`: requests still run, or a pod of this node still starts. `behind`: the peer knows of no pod that answers. */
   state: z.enum(['done', 'busy', 'behind']),
+  /** For a drain or a hold: how many requests still run. */
+  running: z.number().optional(),
   restarted: z
     .array(z.object({ service: name, uid: name, ports: ports.optional() }))
     .readonly()

@@ -105,10 +105,12 @@ export async function podResponses(
   const [worker] = (await proxy.activity(proxy.sectionsOf(namespace, [service]))) ?? [];
   const pods = podsByAddress(deps, namespace, service);
   const counted = (worker?.servers ?? []).flatMap(
-    ({ section, slot, address, isInUse, responses, failures }) => {
-      const pod = isInUse ? pods.get(address) : undefined;
+    ({ section, slot, address, isInUse, responses, failures, running }) => {
+      const pod = isInUse || running > 0 ? pods.get(address) : undefined;
       const counter = `${node}/${worker!.pid}/${section}/${slot}`;
-      return pod === undefined ? [] : { pod, counter, isProbe: false, responses, failures };
+      return pod === undefined
+        ? []
+        : { pod, counter, isProbe: false, responses, failures, running };
     },
   );
   return [...probed, ...counted];

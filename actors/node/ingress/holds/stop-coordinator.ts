@@ -9,7 +9,14 @@ import { randomHex, wait, type Clock, type Random } from '../../../../runtime/in
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { Broadcast } from './hold-broadcast.ts';
 import { LIST_LIMIT, type Hold, type HoldRequest, type HoldResponses } from './hold-protocol.ts';
-import { clientsOf, isSuccessorStuck, servicesOfPod, servicesOfSuccessor } from './stop-plan.ts';
+import type { ServedProxy } from './served-proxy.ts';
+import {
+  clientsOf,
+  isSuccessorStuck,
+  servicesOfPod,
+  servicesOfSuccessor,
+  drainTimeoutMs,
+} from './stop-plan.ts';
 import type { StopPlan, StopSources } from './stop-plan.ts';
 
 /** After this time, all machines know that the pod is terminating, and route new connections elsewhere. */
@@ -31,6 +38,9 @@ type Pod = Stored<'Pod'>;
 
 export interface CoordinatorDependencies extends StopSources {
   readonly send: Broadcast['toAllZones'];
+  readonly routes: ServedProxy['routes'];
+  /** Called when a pod is stopped while this many requests are still running. */
+  readonly onCut: (pod: Pod, requests: number) => void;
   readonly clock: Clock;
   readonly random: Random;
   /** Aborts when the peer stops. */
@@ -72,10 +82,23 @@ async function repeat(
   return undefined;
 }
 
-/** A proxy that cannot apply the hold gets one more request, and is then passed over. */
-function createDrainTest(): (responses: HoldResponses) => boolean {
+/** Resolves with the number of requests that still run at `endMs`. A proxy that cannot apply a hold gets one more request. */
+async function awaitDrain(
+  deps: CoordinatorDependencies,
+  endMs: number,
+  request: () => HoldRequest,
+): Promise<number> {
   let rounds = 0;
-  return (responses) => isDone(responses) || (!isBusy(responses) && ++rounds > 1);
+  let running = 0;
+  await repeat(deps, endMs, request, (responses) => {
+    // A peer of 0.5.0 does not count them.
+    running = responses.responses.reduce(
+      (sum, one) => sum + (one.running ?? Number(one.state === 'busy')),
+      0,
+    );
+    return isDone(responses) || (!isBusy(responses) && ++rounds > 1);
+  });
+  return running;
 }
 
 async function holdUntilDrained(
@@ -94,8 +117,9 @@ async function holdUntilDrained(
     const isLastAttempt = startMs >= lastReleaseMs;
     const attemptEndMs = isLastAttempt ? endMs : Math.min(startMs + attemptMs, lastReleaseMs);
     const request = (): HoldRequest => ({ step: 'hold', ...about(deps, running) });
-    const isDrained = (await repeat(deps, attemptEndMs, request, createDrainTest())) !== undefined;
-    if (isDrained || isLastAttempt || signal.aborted) return running;
+    const requests = await awaitDrain(deps, attemptEndMs, request);
+    if (requests > 0 && isLastAttempt) deps.onCut(pod, requests);
+    if (requests === 0 || isLastAttempt || signal.aborted) return running;
     await deps.send({ step: 'release', isBack: false, ...about(deps, running) });
     await wait(clock, DRAIN_RETRY_MS);
   }
@@ -187,8 +211,10 @@ export async function coordinateStop(
   const { namespace, name, deletionGracePeriodSeconds = 0 } = pod.metadata;
   const graceMs = deletionGracePeriodSeconds * 1_000;
   const isLast = plan.type === 'hold' || plan.isLast;
-  const endMs =
-    clock.monotonicMs() + Math.min(graceMs, isLast ? LAST_POD_DRAIN_TIMEOUT_MS : Infinity);
+  const timeoutMs = isLast
+    ? Math.min(graceMs, LAST_POD_DRAIN_TIMEOUT_MS)
+    : drainTimeoutMs(view, pod, deps.routes());
+  const endMs = clock.monotonicMs() + timeoutMs;
   if (plan.type === 'hold') {
     const running = await holdUntilDrained(deps, pod, plan.hold, endMs);
     return { released: releaseWhenBack(deps, running) };
@@ -196,6 +222,7 @@ export async function coordinateStop(
   const services = servicesOfPod(view, pod).map(({ metadata }) => metadata.name);
   await wait(clock, Math.min(PROPAGATION_MS, graceMs / 4));
   const request = (): HoldRequest => ({ step: 'drain', namespace, services, pod: name });
-  await repeat(deps, endMs, request, createDrainTest());
+  const requests = await awaitDrain(deps, endMs, request);
+  if (requests > 0) deps.onCut(pod, requests);
   return { released: Promise.resolve() };
 }

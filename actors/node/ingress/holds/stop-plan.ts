@@ -10,8 +10,8 @@ import {
 import type { Stored } from '../../../kinds/kinds.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { controllerOf } from '../../../kinds/meta/meta.ts';
-import { COMPOSE_PROJECT_LABEL } from '../../../kinds/pod/compose-pod.ts';
-import { isPodLive, isPodReady } from '../../../kinds/pod/pod-status.ts';
+import { COMPOSE_PROJECT_LABEL, isComposePod } from '../../../kinds/pod/compose-pod.ts';
+import { isPodLive, isPodReady, isPodTerminating } from '../../../kinds/pod/pod-status.ts';
 import { isSingleWriter } from '../../../kinds/pod/single-writer.ts';
 import { matchesLabels, selectorOfLabels } from '../../../kinds/values/label-selectors.ts';
 import { ownZone } from '../../../objects/federation/charter.ts';
@@ -23,6 +23,8 @@ import { claimNamesOf } from '../../../objects/storage/volume-claims.ts';
 import { hasEnded, moveRecords } from '../../../objects/storage/volume-moves.ts';
 import type { RemoteZones } from '../../routing/federation/remote-zones.ts';
 import { LIST_LIMIT, type Hold, type StoppingPod } from './hold-protocol.ts';
+import { claimUsers } from '../../../objects/storage/claim-users.ts';
+import { type HttpRoutes } from '../../../objects/ingress/http-routes.ts';
 
 type Pod = Stored<'Pod'>;
 type Service = Stored<'Service'>;
@@ -149,6 +151,11 @@ export function planStop(
   const concernsAll = project !== undefined || isSingleWriter(pod) || claimNamesOf(pod).length > 0;
   const hasEffect = isRouted || (hasRoutes && concernsAll) || services.length > awaited.length;
   if (awaited.length === 0 || limitMs === 0 || !hasEffect) return drain;
+  // The endpoints of replicas that stop at the same time lag behind, and would be taken for the successor.
+  const siblings = own
+    .flatMap(({ spec }) => view.listSelected('Pod', namespace, selectorOfLabels(spec?.selector)))
+    .filter(isPodTerminating)
+    .map(({ metadata }) => metadata.uid);
   return {
     type: 'hold',
     hold: {
@@ -156,12 +163,12 @@ export function planStop(
       services,
       ...(concernsAll && { project: project ?? '' }),
       awaited: awaited.map((service) => ({ service, ports: ports ?? [] })),
-      stopped: [uid],
+      stopped: [...new Set([uid, ...siblings])].slice(0, LIST_LIMIT),
     },
   };
 }
 
-/** Whether the successor fits on no machine, and no move of its volumes is under way that would change that. */
+/** Whether the successor fits on no machine, and neither a move of its volumes nor the end of their other pods would change that. */
 export function isSuccessorStuck(
   { view, records }: StopSources,
   services: readonly Service[],
@@ -176,8 +183,32 @@ export function isSuccessorStuck(
     !leavesZone &&
     moves.every(hasEnded) &&
     pods.length > 0 &&
+    !pods.some((pod) => claimUsers(view, namespace, claimNamesOf(pod)).some(isPodTerminating)) &&
     pods.every(
       ({ status }) => findCondition(status?.conditions, 'PodScheduled')?.reason === 'Unschedulable',
     )
   );
+}
+
+const USUAL_RESPONSE_TIMEOUT_SECONDS = 60;
+const RESPONSE_WAIT_LIMIT_SECONDS = 300;
+
+/**
+ * How long a pod whose new requests go to others may finish those that it has. The proxy sends an unanswered GET again
+ * when its pod ends. So a Compose service's pod outlasts the route's timeout, after which no such request is left.
+ */
+export function drainTimeoutMs(view: ObjectView, pod: Pod, routes: HttpRoutes | undefined): number {
+  const { namespace, deletionGracePeriodSeconds: grace = 0 } = pod.metadata;
+  const isHurried = grace < (pod.spec?.terminationGracePeriodSeconds ?? 0);
+  if (!isComposePod(pod) || isHurried) return grace * 1_000;
+  const services = servicesOfPod(view, pod).map(nameOf);
+  const timeouts = (routes?.hosts ?? [])
+    .flatMap((host) => host.routes)
+    .filter(({ backends }) =>
+      backends.some((one) => one.namespace === namespace && services.includes(one.service)),
+    )
+    .map(({ settings }) => settings.answerSeconds ?? USUAL_RESPONSE_TIMEOUT_SECONDS);
+  // The last request may have come a moment after the deletion.
+  const seconds = Math.min(RESPONSE_WAIT_LIMIT_SECONDS, Math.max(0, ...timeouts)) + 2;
+  return Math.max(grace, seconds) * 1_000;
 }

@@ -18,7 +18,7 @@ import {
 import { basename, join } from 'node:path';
 import { flushPathSync } from '../../../../runtime/index.ts';
 import { handOverAll, handOverTo } from '../../../objects/logs/log-inbox.ts';
-import { archivePaths, EVENTS_CONTAINER, type ArchivePaths } from '../archive-paths.ts';
+import { archivePaths, containerOfOwnLog, type ArchivePaths } from '../archive-paths.ts';
 import type { CompressReport, CompressTask } from '../archive-tasks.ts';
 import { identityOf, compressedName } from '../segment-name.ts';
 import { allLogReplicas } from './replica-metadata.ts';
@@ -87,7 +87,7 @@ function takeIdleEvents({ events, inbox }: ArchivePaths): void {
     const path = join(events, name);
     const writtenMs = statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? Infinity;
     if (!name.endsWith('.log') || writtenMs > idleSinceMs) continue;
-    const log = `${basename(name, '.log')}_${EVENTS_CONTAINER}_0`;
+    const log = `${basename(name, '.log')}_${containerOfOwnLog(name)}_0`;
     handOverAll(path, handOverTo({ path: inbox, limitBytes: Infinity }, log));
   }
 }

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { orUndefined } from '../../../../runtime/index.ts';
 import { filesOfLog } from '../../../objects/logs/rotated-files.ts';
-import { archivePaths, EVENTS_CONTAINER, growingIn } from '../archive-paths.ts';
+import { archivePaths, containerOfOwnLog, growingIn } from '../archive-paths.ts';
 import type { ArchivePaths, LiveLog } from '../archive-paths.ts';
 import { identityOf, readGrowingName, readSegmentName, type SegmentName } from '../segment-name.ts';
 import { podRecord, type PodRecord } from '../pod-record.ts';
@@ -64,7 +64,7 @@ const eventLogs = ({ events }: ArchivePaths): readonly LiveLog[] =>
     .filter((name) => name.endsWith('.log'))
     .map((name) => ({
       podUid: name.slice(0, -'.log'.length),
-      container: EVENTS_CONTAINER,
+      container: containerOfOwnLog(name),
       attempt: 0,
       path: join(events, name),
     }));

@@ -12,7 +12,11 @@ import type { SrvData } from 'dns-packet';
 import { CLUSTER_DOMAIN } from '../../../objects/routing/cluster-addresses.ts';
 import { isIpAddress, isIpv4, isIpv6, withoutLeadingZeros } from '../../../values/ip-addresses.ts';
 import type { ObjectView } from '../../../objects/objects.ts';
-import { ALIAS_LABELS_LIMIT, sharedNetworksIn } from '../../../kinds/core/service-annotations.ts';
+import {
+  ALIAS_LABELS_LIMIT,
+  sharedNetworksIn,
+  LEADS_TO_INGRESS,
+} from '../../../kinds/core/service-annotations.ts';
 import type { Stored } from '../../../kinds/kinds.ts';
 import type { RemoteZones } from '../federation/remote-zones.ts';
 import { slicesForDns } from '../federation/spread-routes.ts';
@@ -117,6 +121,11 @@ function serviceRecords(
     // An IP address cannot be the target of a CNAME.
     const isName = first === undefined && !isIpAddress(externalName);
     return isName ? [{ type: 'CNAME', data: externalName }] : undefined;
+  }
+  const ingress = service.metadata.annotations?.[LEADS_TO_INGRESS];
+  if (ingress !== undefined && first === undefined) {
+    const { status } = view.get('Ingress', service.metadata.namespace, ingress) ?? {};
+    return addressRecords((status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []));
   }
   const isHeadless = clusterIP === 'None';
   const ports = (): readonly NamedPort[] =>

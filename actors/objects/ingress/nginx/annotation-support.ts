@@ -11,6 +11,7 @@ export const ANNOTATION_SUPPORT: readonly SupportRow[] = [
     'use-regex',
     'all paths that the namespace has at the host, except `Exact` ones, become case-insensitive regular expressions',
   ),
+  works('enable-access-log'),
   works('app-root', 'applies to the whole host'),
   works(
     'permanent-redirect permanent-redirect-code temporal-redirect temporal-redirect-code',
@@ -163,7 +164,7 @@ export const ANNOTATION_SUPPORT: readonly SupportRow[] = [
   ),
   noEffect('http2-push-preload', 'there is no HTTP/2 server push'),
   noEffect('fastcgi-index fastcgi-params-configmap', 'FastCGI is not supported'),
-  noEffect('enable-access-log enable-rewrite-log', 'the proxy does not log requests'),
+  noEffect('enable-rewrite-log', 'the access log has the path that the client sent'),
   noEffect(
     'enable-opentelemetry opentelemetry-operation-name opentelemetry-trust-incoming-span',
     'the proxy creates no spans, and passes trace headers on',

@@ -17,6 +17,7 @@ export const CONFIG_SUPPORT: readonly SupportRow[] = [
     'use-forwarded-headers',
     "takes the client's address, scheme, host and port from the `X-Forwarded-…` headers of trusted load balancers",
   ),
+  works('disable-access-log', 'also for the HTTP routes of Gateways'),
   works('enable-real-ip', "takes only the client's address"),
   works(
     'use-proxy-protocol',
@@ -102,8 +103,8 @@ export const CONFIG_SUPPORT: readonly SupportRow[] = [
     'the proxy does not send this header; use `proxy-set-headers`',
   ),
   noEffect(
-    'access-log-* http-access-log-path stream-access-log-path enable-access-log-* disable-access-log skip-access-log-urls error-log-* log-format-* enable-syslog syslog-* debug-connections',
-    'the proxy does not log requests',
+    'access-log-* http-access-log-path stream-access-log-path enable-access-log-* skip-access-log-urls error-log-* log-format-* enable-syslog syslog-* debug-connections',
+    'the access log has one format, and is part of the logs of each Service',
   ),
   noEffect(
     'enable-opentelemetry opentelemetry-* otlp-* otel-* jaeger-*',

@@ -157,6 +157,7 @@ export function trafficSettings(reader: ValueReader): RouteSettings {
       crossOrigin: crossOriginOf(reader),
       protocol: protocol === 'http' ? undefined : protocol,
       bodyLimitBytes: bodyLimitBytes || undefined,
+      hasNoAccessLog: reader.flag('enable-access-log') === false || undefined,
       connectSeconds: seconds('proxy-connect-timeout') || undefined,
       answerSeconds: Math.max(...silences) || undefined,
       sources: allowed.length > 0 ? allowed : undefined,

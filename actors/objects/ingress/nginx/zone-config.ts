@@ -96,6 +96,7 @@ function readOptions(reader: ValueReader): ProxyOptions {
     usesProxyProtocol: flag('use-proxy-protocol') === true,
     appendsForwardedFor: flag('compute-full-forwarded-for') === true,
     generatesRequestId: flag('generate-request-id') !== false,
+    hasAccessLog: flag('disable-access-log') !== true,
     usesHttp2: flag('use-http2') !== false,
     headerBytes: headerBytesOf(reader),
     keepAliveSeconds: timeout('keep-alive'),

@@ -3,7 +3,7 @@
 import type { Stored } from '../../../kinds/kinds.ts';
 import { findCondition } from '../../../kinds/meta/conditions.ts';
 import { controllerOf, parseTimestamp } from '../../../kinds/meta/meta.ts';
-import { isPodCompleted } from '../../../kinds/pod/pod-completion.ts';
+import { hasDoneItsWork } from '../../../kinds/pod/pod-completion.ts';
 import { isPodActive, isPodReady } from '../../../kinds/pod/pod-status.ts';
 import { charterOf, ownZone, spreadOf } from '../../../objects/federation/charter.ts';
 import { CLAIM_ZONES } from '../../../objects/federation/claim-zones.ts';
@@ -238,7 +238,7 @@ export function workloadProblems(
     .slice(0, SAMPLE_LIMIT)
     .map((pod) => ({ pod, problems: podProblems(owner, pod, seen) }));
   const { wanted: replicas, ready } = countOf(kind, object);
-  const wanted = replicas - pods.filter((pod) => isPodActive(pod) && isPodCompleted(pod)).length;
+  const wanted = replicas - pods.filter((pod) => isPodActive(pod) && hasDoneItsWork(pod)).length;
   // A crashing container without a readiness probe is ready for a moment after each restart.
   const flapping = suspects.filter(
     ({ pod, problems }) => isPodReady(pod) && problems[0]?.impact === 'outage',

@@ -27,7 +27,13 @@ import { lockCompare, loopWork } from '../../duties/duty.ts';
 import type { DutyDefinition, DutyLock } from '../../duties/duty.ts';
 import { noteWrites } from '../../duties/event-notes.ts';
 import type { AcmeCertificate, AcmeChallenge, AcmeClient } from './acme-client.ts';
-import { accessTo, ACME_RETRY, acmeRequests, type AcmeRequest } from './certificate-requests.ts';
+import {
+  accessTo,
+  ACME_RETRY,
+  acmeRequests,
+  type AcmeRequest,
+  ACME_ISSUER,
+} from './certificate-requests.ts';
 import type { CertificateZones } from './certificate-zones.ts';
 import { afterCheck, afterOrder, nextStep, recordFor } from './issuance-schedule.ts';
 import type { IssuanceRecord } from './issuance-schedule.ts';
@@ -244,7 +250,7 @@ function retryHint(error: SkeinError): string {
 
 const storeCertificate = (
   args: AcmeArguments,
-  { namespace, secret }: AcmeRequest,
+  { namespace, secret, server }: AcmeRequest,
   { chain, key }: AcmeCertificate,
   ctx: StepContext,
 ): Promise<Result<void>> =>
@@ -255,6 +261,9 @@ const storeCertificate = (
     'kubernetes.io/tls',
     { 'tls.crt': chain, 'tls.key': key },
     ctx,
+    {
+      [ACME_ISSUER]: server,
+    },
   );
 
 /** There is one account for each authority, whichever peer holds this duty. */
@@ -280,15 +289,19 @@ async function putSecret(
   type: string,
   texts: Readonly<Record<string, string>>,
   { clock, random }: StepContext,
+  annotations?: Readonly<Record<string, string>>,
 ): Promise<Result<void>> {
   const entries = Object.entries(texts);
   const data = Object.fromEntries(
     entries.map(([key, text]) => [key, Buffer.from(text).toString('base64')]),
   );
   const old = args.objects.view.get('Secret', namespace, name);
-  if (old !== undefined)
-    return write(args, [{ type: 'update', kind: 'Secret', object: { ...old, data } }]);
-  const metadata = { name, namespace, labels: { [ACME_MARK]: 'true' } };
+  const noted = annotations && { annotations: { ...old?.metadata.annotations, ...annotations } };
+  if (old !== undefined) {
+    const object = { ...old, metadata: { ...old.metadata, ...noted }, data };
+    return write(args, [{ type: 'update', kind: 'Secret', object }]);
+  }
+  const metadata = { name, namespace, labels: { [ACME_MARK]: 'true' }, ...noted };
   const given: Secret = { metadata, type, data };
   const made = prepareCreate('Secret', given, { nowMs: clock.wallMs(), uid: randomUuid(random) });
   if (!made.ok) throw new Error(`Secret ${namespace}/${name} is not valid: ${made.message}`);

@@ -1,7 +1,7 @@
 // Decides which certificates to request from an ACME authority, from the annotations of an IngressClass. Pure.
 
 import { X509Certificate } from 'node:crypto';
-import { failed, ok, SkeinError, type Result } from '../../../../runtime/index.ts';
+import { failed, ok, SkeinError, type Result, orUndefined } from '../../../../runtime/index.ts';
 import { ACME_MARK } from '../../../objects/ingress/acme-challenges.ts';
 import { authorityOf, type AcmeAuthority } from '../../../objects/ingress/acme-authority.ts';
 import { ownerKey, wildcardOf } from '../../../objects/ingress/http-routes.ts';
@@ -14,6 +14,9 @@ import type { AcmeAccess } from './acme-client.ts';
 /** Changing this annotation of an Ingress ends the backoff of its certificates. */
 export const ACME_RETRY = 'acme.skein.dev/retry';
 
+/** On the Secret of a certificate: the URL of the directory from which it has come. */
+export const ACME_ISSUER = 'acme.skein.dev/issued-by';
+
 export interface AcmeRequest extends AcmeAuthority {
   readonly ingress: Stored<'Ingress'>;
   readonly namespace: string;
@@ -25,7 +28,7 @@ export interface AcmeRequest extends AcmeAuthority {
   readonly wildcards: readonly string[];
   /** The Secret's current certificate (PEM). */
   readonly certificate: string | undefined;
-  /** Whether that certificate is missing, old, or lacks a host. */
+  /** Whether that certificate is missing, old, of another authority, or lacks a host. */
   readonly isDue: boolean;
   /** Changes when the user asks for a retry, creates an Ingress again, or changes the authority's settings. */
   readonly trigger: string;
@@ -95,7 +98,8 @@ export function acmeRequests(
       hosts,
       wildcards: wildcards.filter((host) => !ordered.has(host)),
       certificate,
-      isDue: isDue(certificate, hosts, nowMs),
+      isDue:
+        isDue(certificate, hosts, nowMs) || isOfOtherServer(secret, request.server, certificate),
       trigger: JSON.stringify(triggers),
     };
   });
@@ -132,6 +136,15 @@ const ruledHosts = ({ spec }: Stored<'Ingress'>): readonly string[] => [
 
 /** A certificate is renewed after this fraction of its lifetime, which leaves a third for failed attempts. */
 const RENEWED_AT = 2 / 3;
+
+/** Releases up to 0.5.0 did not record the server. Of their certificates, those of Let's Encrypt's staging tell it. */
+function isOfOtherServer(secret: Stored<'Secret'> | undefined, server: string, pem = ''): boolean {
+  const issuer = secret?.metadata.annotations?.[ACME_ISSUER];
+  if (issuer !== undefined) return issuer !== server;
+  const isStaging =
+    orUndefined(() => new X509Certificate(pem).issuer.includes('(STAGING)')) === true;
+  return isStaging && !server.includes('staging');
+}
 
 function isDue(pem: string | undefined, hosts: readonly string[], nowMs: number): boolean {
   if (pem === undefined) return true;

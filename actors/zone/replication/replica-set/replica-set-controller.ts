@@ -40,9 +40,16 @@ import { findOverQuota } from '../../../objects/pod-admission/quota.ts';
 import { podsNote } from '../pod-events.ts';
 import { deletionOrder } from './deletion-order.ts';
 import { asReplacements, redundantPods, unpairPods } from './replacements.ts';
-import { hasCreationFailure, podAvailability, replicaSetStatus } from './replica-set-status.ts';
+import {
+  hasCreationFailure,
+  podAvailability,
+  replicaSetStatus,
+  isSetCompleted,
+} from './replica-set-status.ts';
 import { podLimitOf, type PodLimit } from './lone-writer-limit.ts';
 import { recreatesPods } from '../../../kinds/apps/lone-writer.ts';
+import { lastingHostname } from './lasting-hostname.ts';
+import { COMPLETED_BEFORE } from '../../../kinds/pod/pod-completion.ts';
 
 /** The most pods that one transaction creates or deletes; the rest follows with the next one. */
 export const BURST_LIMIT = 100;
@@ -75,14 +82,17 @@ function read(view: ObjectView, kind: SetKind, namespace: string, name: string):
 }
 
 /** Makes a pod from the set's template. */
-function newPod({ kind, set }: Read, moment: Moment): Stored<'Pod'> {
+function newPod(view: ObjectView, { kind, set }: Read, moment: Moment): Stored<'Pod'> {
   const template = set.spec?.template;
+  const hostname = lastingHostname(view, set);
+  const annotations = { ...template?.metadata?.annotations, [COMPLETED_BEFORE]: 'true' };
   const base = set.metadata?.name ?? '';
   return {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
       ...template?.metadata,
+      ...(isSetCompleted(set) && { annotations }),
       name: generatedName(`${base}-`, randomNameSuffix(moment.random)),
       generateName: `${base}-`,
       namespace: set.metadata?.namespace ?? 'default',
@@ -90,7 +100,9 @@ function newPod({ kind, set }: Read, moment: Moment): Stored<'Pod'> {
       creationTimestamp: timestamp(moment.nowMs),
       ownerReferences: [controllerReference(kind, set)],
     },
-    ...(template?.spec === undefined ? {} : { spec: template.spec }),
+    ...(template?.spec === undefined
+      ? {}
+      : { spec: { ...(hostname && { hostname }), ...template.spec } }),
   };
 }
 
@@ -178,7 +190,7 @@ function scale(
       limit.allowance,
       burstSize(set, BURST_LIMIT, moment),
     );
-    const fresh = Array.from({ length: allowance }, () => newPod(found, moment));
+    const fresh = Array.from({ length: allowance }, () => newPod(view, found, moment));
     const wanted = asReplacements(fresh, superseded, active);
     const { pods: created, writes, refusal = limit.refusal } = createPods(view, wanted, moment);
     const notes = [

@@ -8,7 +8,7 @@ import type {
 import type { Pod } from 'kubernetes-types/core/v1.d.ts';
 import { findCondition, withCondition, withoutCondition } from '../../../kinds/meta/conditions.ts';
 import { timestamp } from '../../../kinds/meta/meta.ts';
-import { isPodCompleted } from '../../../kinds/pod/pod-completion.ts';
+import { COMPLETED, hasDoneItsWork } from '../../../kinds/pod/pod-completion.ts';
 import { isPodReady } from '../../../kinds/pod/pod-status.ts';
 import { readyElsewhere } from '../remote-readiness.ts';
 
@@ -22,7 +22,7 @@ export interface Availability {
 /** Whether a pod is available now, and if not, when it will be. */
 export function podAvailability(pod: Pod, minReadySeconds: number, nowMs: number): Availability {
   // A rollout must not wait for a pod that has done its work.
-  if (!isPodReady(pod)) return { isAvailable: isPodCompleted(pod) };
+  if (!isPodReady(pod)) return { isAvailable: hasDoneItsWork(pod) };
   if (minReadySeconds === 0) return { isAvailable: true };
   const ready = pod.status?.conditions?.find(({ type }) => type === 'Ready');
   const sinceMs = Date.parse(ready?.lastTransitionTime ?? '');
@@ -55,6 +55,24 @@ function conditionsOf(
   return withCondition(known, failed, timestamp(nowMs));
 }
 
+/** Whether all pods of the set have done their work. Their replacements then start no container. */
+export const isSetCompleted = ({ status }: ReplicaSet): boolean =>
+  findCondition(status?.conditions, COMPLETED) !== undefined;
+
+/** The condition outlasts the pods, until the set is scaled to zero. */
+function withCompletion(
+  conditions: readonly ReplicaSetCondition[] | undefined,
+  set: ReplicaSet,
+  pods: readonly Pod[],
+  nowMs: number,
+): readonly ReplicaSetCondition[] | undefined {
+  const replicas = set.spec?.replicas ?? 1;
+  if (isSetCompleted(set))
+    return replicas === 0 ? withoutCondition(conditions, COMPLETED) : conditions;
+  if (replicas === 0 || pods.length < replicas || !pods.every(hasDoneItsWork)) return conditions;
+  return withCondition(conditions, { type: COMPLETED, status: 'True' }, timestamp(nowMs));
+}
+
 /** Computes the status from these active pods. `refusal` is the reason why more pods could not be created. */
 export function replicaSetStatus(
   set: ReplicaSet,
@@ -62,7 +80,7 @@ export function replicaSetStatus(
   refusal: string | undefined,
   nowMs: number,
 ): ReplicaSetStatus {
-  const conditions = conditionsOf(set, refusal, nowMs);
+  const conditions = withCompletion(conditionsOf(set, refusal, nowMs), set, pods, nowMs);
   const minReadySeconds = set.spec?.minReadySeconds ?? 0;
   const labels = Object.entries(set.spec?.template?.metadata?.labels ?? {});
   const count = (holds: (pod: Pod) => boolean): number => pods.filter(holds).length;

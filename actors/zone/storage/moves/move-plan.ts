@@ -47,7 +47,11 @@ import {
   type MoveFacts,
   type MoveSources,
   type Step,
+  pullerOf,
 } from './move-steps.ts';
+import { controllerOf } from '../../../kinds/meta/meta.ts';
+import { storageClassOf } from '../../../kinds/core/volume-rules.ts';
+import { imagePuller, isPulling } from './image-puller.ts';
 
 /** How long a problem may last while the pods still run, and while they are stopped. */
 const RUNNING_TIMEOUT_MS = 600_000;
@@ -146,6 +150,9 @@ function copy(facts: MoveFacts, old: readonly BoundPair[]): Step {
     return abandon(facts, 'the command that restores it has ended');
   const created = ensureHolders(facts, restore === undefined ? ['source', 'target'] : ['target']);
   if (created !== undefined) return created;
+  const puller = pullerOf(facts);
+  const missing = puller === undefined ? imagePuller(namespace, move, users) : undefined;
+  if (missing !== undefined) return create(facts, [missing]);
   const next = pairsOf(facts, 'new');
   const problem = copyProblem(facts);
   if (problem !== undefined || next === undefined || !isCopied) {
@@ -155,6 +162,7 @@ function copy(facts: MoveFacts, old: readonly BoundPair[]): Step {
     );
     return wait(facts, problem, isRefused ? STOPPED_TIMEOUT_MS : RUNNING_TIMEOUT_MS);
   }
+  if (puller !== undefined && isPulling(puller, nowMs)) return wait(facts, undefined, 0);
   const obstacle = stopObstacle(facts, next);
   if (obstacle !== undefined) return wait(facts, obstacle, RUNNING_TIMEOUT_MS);
   return {
@@ -195,7 +203,7 @@ function finish(facts: MoveFacts): Step {
 
 /**
  * Waiting pods are replaced, because admission has judged them by the old volumes: it marks the pods of a volume that
- * can fail over as single writers.
+ * can fail over as single writers. A Job would count that as a failure, so its pod stays if the class does.
  */
 function switchAll(
   facts: MoveFacts,
@@ -204,6 +212,9 @@ function switchAll(
   keptAs: 'new' | 'old',
 ): readonly ObjectWrite[] {
   const isUser = usesAnyOf(from.map(({ claim }) => claim.metadata.name));
+  const changesClass = from.some(
+    ({ claim }, index) => storageClassOf(claim) !== storageClassOf(to[index]!.claim),
+  );
   return [
     ...from.flatMap((pair, index) =>
       switchVolumes(
@@ -213,7 +224,10 @@ function switchAll(
         facts,
       ),
     ),
-    ...userDeletions(facts, isUser),
+    ...userDeletions(
+      facts,
+      (pod) => isUser(pod) && (changesClass || controllerOf(pod)?.kind !== 'Job'),
+    ),
   ];
 }
 

@@ -20,6 +20,7 @@ import {
 import type { Moment } from '../../duties/controller.ts';
 import { PLAN_LIMIT } from '../../duties/plan-size.ts';
 import { withMoveMark, type BoundPair } from './move-objects.ts';
+import { pullerName } from './image-puller.ts';
 
 type Pod = Stored<'Pod'>;
 
@@ -52,6 +53,9 @@ export const holdersOf = ({ view, namespace, move }: MoveFacts): readonly Pod[] 
     holderName(move, 'source'),
     ...targetNodes(move).map((node) => holderName(move, 'target', node)),
   ].flatMap((name) => view.get('Pod', namespace, name) ?? []);
+
+export const pullerOf = ({ view, namespace, move }: MoveFacts): Pod | undefined =>
+  view.get('Pod', namespace, pullerName(move));
 
 /** A claim of the move or its auxiliary one, if that is bound. */
 export function pairOf(
@@ -97,7 +101,7 @@ export const enter = (
 /** A holder has nothing to save, so it is killed at once. Its node still unmounts the volumes before it is gone. */
 export function holderDeletions(facts: MoveFacts): readonly ObjectWrite[] {
   const ending = { deletionTimestamp: timestamp(facts.nowMs), deletionGracePeriodSeconds: 0 };
-  return holdersOf(facts)
+  return [...holdersOf(facts), ...[pullerOf(facts) ?? []].flat()]
     .filter((pod) => !isEnding(pod))
     .map((pod) =>
       isScheduled(pod)

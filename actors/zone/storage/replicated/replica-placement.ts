@@ -12,7 +12,11 @@ import {
 } from '../../../objects/storage/replicated-volumes.ts';
 import { allVolumeReplicas } from '../../../objects/storage/volume-replicas.ts';
 import { allowsNode } from '../../../objects/scheduling/allowed-nodes.ts';
-import { expectedUsers, relatedClaims } from '../../../objects/storage/claim-users.ts';
+import {
+  expectedUsers,
+  relatedClaims,
+  projectClaims,
+} from '../../../objects/storage/claim-users.ts';
 import { localVolumeName } from '../../../objects/storage/volume-claims.ts';
 import { NEW_VOLUME_OF } from '../../../objects/storage/volume-moves.ts';
 
@@ -52,17 +56,29 @@ export function suitabilityFor(
   claim: string,
 ): (node: Stored<'Node'>) => number {
   const { annotations } = view.get('PersistentVolumeClaim', namespace, claim)?.metadata ?? {};
-  const pods = expectedUsers(view, namespace, [annotations?.[NEW_VOLUME_OF] ?? claim]);
-  const partners = relatedClaims(view, namespace, [claim], () => true)
-    .filter((name) => name !== claim)
-    .flatMap((name) => view.get('PersistentVolumeClaim', namespace, name) ?? [])
-    .flatMap(
-      (one) => view.get('PersistentVolume', '', one.spec?.volumeName ?? localVolumeName(one)) ?? [],
-    )
-    .flatMap(nodesWithReplicas);
+  const original = annotations?.[NEW_VOLUME_OF] ?? claim;
+  const pods = expectedUsers(view, namespace, [original]);
+  const nodesOf = (names: readonly string[]): readonly string[] =>
+    names
+      .filter((name) => name !== claim)
+      .flatMap((name) => view.get('PersistentVolumeClaim', namespace, name) ?? [])
+      .flatMap(
+        (one) =>
+          view.get('PersistentVolume', '', one.spec?.volumeName ?? localVolumeName(one)) ?? [],
+      )
+      .flatMap(nodesWithReplicas);
+  const partners = nodesOf(relatedClaims(view, namespace, [claim], () => true));
+  // A project whose replicas are on one machine fails over as a whole.
+  const ofProject = projectClaims(view, namespace, original);
+  const converted = view
+    .list('PersistentVolumeClaim', namespace)
+    .filter(({ metadata }) => ofProject.includes(metadata.annotations?.[NEW_VOLUME_OF] ?? ''))
+    .map(({ metadata }) => metadata.name);
+  const neighbours = nodesOf([...ofProject, ...converted]);
   return (node) =>
-    2 * Number(partners.includes(node.metadata.name)) +
-    Number(pods.every((pod) => allowsNode(pod, node)));
+    4 * Number(partners.includes(node.metadata.name)) +
+    Number(neighbours.includes(node.metadata.name)) +
+    2 * Number(pods.every((pod) => allowsNode(pod, node)));
 }
 
 /**

@@ -24,6 +24,7 @@ import {
 import { nginxProxyRoutes } from './nginx-proxy-routes.ts';
 import type { ProxyInput } from './proxy-routes.ts';
 import { traefikRoutes } from './traefik-routes.ts';
+import { PRE_START_OF } from '../../read/pre-start.ts';
 
 const READERS: Readonly<Record<ProxyKind, (input: ProxyInput) => readonly ProxyRoute[]>> = {
   traefik: traefikRoutes,
@@ -33,6 +34,12 @@ const READERS: Readonly<Record<ProxyKind, (input: ProxyInput) => readonly ProxyR
 
 export const isProxyLabel = (label: string): boolean =>
   /^(traefik\.|caddy(_\d+)?(\.|$))/i.test(label);
+
+function mayReach({ networks }: ComposeService, service: ComposeService | undefined): boolean {
+  // The host's network reaches every other.
+  if (networks === undefined || service?.networks === undefined) return true;
+  return Object.keys(service.networks).some((network) => Object.hasOwn(networks, network));
+}
 
 function readRoutes(input: TranslationInput, warn: Reporter['warn']): readonly ProxyRoute[] {
   const proxies = Object.entries(input.project.enabled.services).flatMap(([key, service]) => {
@@ -44,9 +51,18 @@ function readRoutes(input: TranslationInput, warn: Reporter['warn']): readonly P
     kind: kind as ProxyKind,
     proxy: undefined,
   }));
-  return (proxies.length > 0 ? proxies : shared).flatMap(({ kind, proxy }) =>
-    READERS[kind]({ ...input, proxy, warn }),
-  );
+  const { services } = input.project.enabled;
+  return (proxies.length > 0 ? proxies : shared)
+    .flatMap(({ kind, proxy }) =>
+      READERS[kind]({ ...input, proxy, warn }).map((route) =>
+        proxy === undefined ||
+        route.service === undefined ||
+        mayReach(proxy.service, services[route.service])
+          ? route
+          : { ...route, closed: route.closed ?? 'its service shares no network with the proxy' },
+      ),
+    )
+    .filter(({ service = '' }) => services[service]?.[PRE_START_OF] === undefined);
 }
 
 /** Whether `one` matches all requests of `other`. */
@@ -157,7 +173,8 @@ function settle(
 }
 
 const proxyKeyOf = ({ labels, deploy, environment = {} }: ComposeService): KeyPath | undefined => {
-  if (environment['VIRTUAL_HOST']) return ['environment', 'VIRTUAL_HOST'];
+  const variable = ['VIRTUAL_HOST', 'VIRTUAL_HOST_MULTIPORTS'].find((name) => environment[name]);
+  if (variable !== undefined) return ['environment', variable];
   return Object.keys({ ...labels, ...deploy?.labels }).some(isProxyLabel) ? ['labels'] : undefined;
 };
 

@@ -12,12 +12,28 @@ import {
   withUsers,
 } from './proxy-routes.ts';
 import type { ProxyInput, TextFile } from './proxy-routes.ts';
+import { z } from 'zod';
+import { readYaml } from '../../../../runtime/index.ts';
 
-/** Directives that refuse or divert requests. */
-const RESTRICTION =
-  /(?:^|[;{])\s*(deny|auth_basic|auth_request|return|rewrite|internal|limit_except|limit_req|limit_conn|ssl_verify_client|include)\b/m;
+/** The directives that neither refuse nor divert a request. Any other one closes the routes that it may concern. */
+const HARMLESS_DIRECTIVE =
+  /^(client_\w+|(large_client_header|proxy|fastcgi)_buffers|proxy_(\w+_timeout|buffer\w+|busy_buffers_size|request_buffering|max_temp_file_size|http_version|set_header|hide_header|redirect)|(send|keepalive)_\w+|gzip\w*|add_header|expires|charset|server_tokens|(access|error)_log|log_format|underscores_in_headers|real_ip_\w+|set_real_ip_from|server_names_hash_\w+|tcp_no\w+|sendfile|http2|ssl_(protocols|ciphers|session_\w+|prefer_server_ciphers))$/;
+const LABEL_PREFIX = 'com.github.nginx-proxy.nginx-proxy.';
+const HARMLESS_LABEL =
+  /^(keepalive|loadbalance|http[23]\.enable|trust-default-cert|non-get-redirect|debug-endpoint)$/;
 
-const DIRECTIVE = /^\s*[a-z_]+\s[^#\n]*;/m;
+/** Files of a build context that nginx does not read as configuration. */
+const OTHER_FILE =
+  /htpasswd|(^|\/)(\.\w+|(Docker|Container)file[^/]*)$|\.(md|txt|sh|html|pem|crt|key)$/;
+
+const directivesIn = ({ path, text }: TextFile): readonly string[] =>
+  OTHER_FILE.test(path)
+    ? []
+    : text
+        .replaceAll(/"[^"]*"|'[^']*'|#.*/g, '')
+        .split(/[;{}]/)
+        .flatMap((statement) => /\S+/.exec(statement)?.[0] ?? []);
+
 /** Files of the proxy's image that decide how all routes are served. */
 const MAIN_FILES = ['/app/nginx.tmpl', '/etc/nginx/nginx.conf'];
 const INTERNAL_RANGES_FILE = '/etc/nginx/network_internal.conf';
@@ -63,10 +79,12 @@ function withProxyFiles(input: ProxyInput, route: Route, at: KeyPath): Route {
   if (replaced !== undefined)
     return { ...route, closed: `the proxy's own ${replaced} may protect it` };
   const snippets = snippetsOf(input, host);
-  const restricted = snippets.find(({ text }) => RESTRICTION.test(text.replaceAll(/#.*/g, '')));
+  const restricted = snippets.find(
+    (file) => !directivesIn(file).every((name) => HARMLESS_DIRECTIVE.test(name)),
+  );
   if (restricted !== undefined)
     return { ...route, closed: `the nginx directives in ${restricted.path} cannot be translated` };
-  for (const { path } of snippets.filter(({ text }) => DIRECTIVE.test(text)))
+  for (const { path } of snippets.filter((file) => directivesIn(file).length > 0))
     input.warn(
       'proxy-setting',
       at,
@@ -87,20 +105,96 @@ function withProxyFiles(input: ProxyInput, route: Route, at: KeyPath): Route {
   return withUsers(route, file.text.split('\n'));
 }
 
+/** One host and path, as the variables of a service or one entry of VIRTUAL_HOST_MULTIPORTS describe it. */
+interface VirtualHost {
+  readonly variable: string;
+  readonly host: string;
+  readonly path?: string | undefined;
+  readonly port?: unknown;
+  readonly proto?: string | undefined;
+  readonly dest?: string | undefined;
+  readonly closed?: string | undefined;
+}
+
+const multiports = z.record(
+  z.string(),
+  z
+    .record(
+      z.string(),
+      z
+        .looseObject({
+          port: z.unknown().optional(),
+          proto: z.string().optional(),
+          dest: z.string().optional(),
+        })
+        .nullable(),
+    )
+    .nullable(),
+);
+
+/** With VIRTUAL_HOST_MULTIPORTS, the proxy ignores the other variables. Undefined if that one is invalid. */
+function virtualHostsOf({ environment = {} }: ComposeService): readonly VirtualHost[] | undefined {
+  const [many, hosts, path, port, proto, dest] = [
+    'HOST_MULTIPORTS',
+    'HOST',
+    'PATH',
+    'PORT',
+    'PROTO',
+    'DEST',
+  ].map((name) => environment[`VIRTUAL_${name}`] || undefined);
+  if (many === undefined)
+    return listOf(hosts?.toLowerCase()).map((host) => ({
+      variable: 'VIRTUAL_HOST',
+      host,
+      path,
+      port,
+      proto,
+      dest,
+    }));
+  const documents = readYaml(many);
+  const parsed = documents.ok ? multiports.safeParse(documents.value[0]).data : undefined;
+  return (
+    parsed &&
+    Object.entries(parsed).flatMap(([host, paths]) =>
+      (paths === null || Object.keys(paths).length === 0
+        ? [['/', null] as const]
+        : Object.entries(paths)
+      ).map(([at, settings]) => {
+        const unknown = Object.keys(settings ?? {}).find(
+          (key) => !['port', 'proto', 'dest'].includes(key),
+        );
+        return {
+          variable: 'VIRTUAL_HOST_MULTIPORTS',
+          host: host.toLowerCase(),
+          path: at,
+          port: settings?.port,
+          proto: settings?.proto,
+          dest: settings?.dest,
+          closed: unknown && `its setting ${unknown} is not known, and may protect it`,
+        };
+      }),
+    )
+  );
+}
+
 function routesOfService(
   input: ProxyInput,
   key: string,
-  { environment = {} }: ComposeService,
+  service: ComposeService,
 ): readonly ProxyRoute[] {
+  const { environment = {}, labels = {} } = service;
   const variable = (name: string): string | undefined => environment[name] || undefined;
   const at = (name: string): readonly string[] => ['services', key, 'environment', name];
-  if (variable('VIRTUAL_HOST_MULTIPORTS') !== undefined)
+  const hosts = virtualHostsOf(service);
+  if (hosts === undefined)
     input.warn(
       'not-served',
       at('VIRTUAL_HOST_MULTIPORTS'),
-      'is not served: use VIRTUAL_HOST or x-skein.host',
+      'is not served: it must map hosts to paths, and those to their port',
     );
-  const hosts = listOf(variable('VIRTUAL_HOST')?.toLowerCase());
+  const label = Object.keys(labels).find(
+    (one) => one.startsWith(LABEL_PREFIX) && !HARMLESS_LABEL.test(one.slice(LABEL_PREFIX.length)),
+  );
   const method = variable('HTTPS_METHOD') ?? input.proxy?.service.environment?.['HTTPS_METHOD'];
   const hasCertificate =
     ['LETSENCRYPT_HOST', 'ACME_HOST', 'CERT_NAME'].some(variable) ||
@@ -117,32 +211,35 @@ function routesOfService(
   const servesPlainHttp =
     isPublic('HTTP_PORT', 80) &&
     (!hasCertificate || method === 'nohttps' || method === 'noredirect');
-  const [path = '/', protocol = 'http'] = ['VIRTUAL_PATH', 'VIRTUAL_PROTO'].map(variable);
-  const obstacle = [
-    !tls && !servesPlainHttp && 'the proxy does not publish port 80 or 443 of all addresses',
-    !['http', 'https'].includes(protocol) && `the ingress does not speak ${protocol}`,
-    !/^\/\S*$/.test(path) && `its path ${path} is a pattern`,
-  ].find((text) => text !== false);
-  return hosts.map((host) => {
-    const route: Route = {
-      host,
-      path: path.startsWith('/') ? path.split(/\s/)[0]! : '/',
-      match: 'prefix',
-      tls,
-      closed: obstacle,
-      port: Number(variable('VIRTUAL_PORT')) || undefined,
-      scheme: parseBackendScheme(protocol),
-      rewrite: variable('VIRTUAL_DEST')?.replace(/\/?$/, '/'),
-    };
-    const limited =
-      variable('NETWORK_ACCESS') === 'internal' ? withAllowList(route, PRIVATE_RANGES) : route;
-    return {
-      ...withProxyFiles(input, limited, at('VIRTUAL_HOST')),
-      service: key,
-      at: at('VIRTUAL_HOST'),
-      priority: path.length,
-    };
-  });
+  return (hosts ?? []).map(
+    ({ variable: name, host, path = '/', port, proto = 'http', dest, closed }) => {
+      const obstacle = [
+        !tls && !servesPlainHttp && 'the proxy does not publish port 80 or 443 of all addresses',
+        !['http', 'https'].includes(proto) && `the ingress does not speak ${proto}`,
+        !/^\/\S*$/.test(path) && `its path ${path} is a pattern`,
+        label !== undefined && `its label ${label} is not known, and may protect it`,
+      ].find((text) => text !== false);
+      const route: Route = {
+        host,
+        path: path.startsWith('/') ? path.split(/\s/)[0]! : '/',
+        match: 'prefix',
+        tls,
+        closed: closed ?? obstacle,
+        port: Number(port) || undefined,
+        portChoice: 'only',
+        scheme: parseBackendScheme(proto),
+        rewrite: dest === '' ? undefined : dest?.replace(/\/?$/, '/'),
+      };
+      const limited =
+        variable('NETWORK_ACCESS') === 'internal' ? withAllowList(route, PRIVATE_RANGES) : route;
+      return {
+        ...withProxyFiles(input, limited, at(name)),
+        service: key,
+        at: at(name),
+        priority: path.length,
+      };
+    },
+  );
 }
 
 export const nginxProxyRoutes = (input: ProxyInput): readonly ProxyRoute[] =>

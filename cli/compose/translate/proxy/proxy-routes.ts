@@ -64,24 +64,32 @@ export function proxyFiles(
   return files;
 }
 
-/** The ports of the proxy's container at which anyone reaches it as a website. */
-export function isPublicWebPort({ proxy }: ProxyInput, port: number): boolean {
+/** The port, 80 or 443, at which anyone reaches this port of the proxy's container as a website. */
+export function publicWebPort({ proxy }: ProxyInput, port: number): number | undefined {
   const isWeb = (one: number): boolean => one === 80 || one === 443;
-  if (proxy === undefined || proxy.service.network_mode === 'host') return isWeb(port);
-  return (proxy.service.ports ?? []).some(
-    ({ target, published, host_ip: address = '' }) =>
-      target === port &&
-      ['', '0.0.0.0', '::'].includes(address) &&
-      (isWeb(port) || isWeb(Number(published))),
-  );
+  if (proxy === undefined || proxy.service.network_mode === 'host')
+    return isWeb(port) ? port : undefined;
+  return (proxy.service.ports ?? [])
+    .filter(
+      ({ target, host_ip: address = '' }) =>
+        target === port && ['', '0.0.0.0', '::'].includes(address),
+    )
+    .flatMap(({ published }) => [Number(published), port])
+    .find(isWeb);
 }
+
+export const isPublicWebPort = (input: ProxyInput, port: number): boolean =>
+  publicWebPort(input, port) !== undefined;
 
 /** A password from the lines of an htpasswd file. */
 export function withUsers<R extends Partial<Route>>(route: R, lines: readonly string[]): R {
   const users = lines.map((line) => line.trim()).filter((line) => /^[^#]/.test(line));
   if (route.users !== undefined) return { ...route, closed: 'it has two passwords' };
   if (users.length > 0 && parsePasswords(users).unusable === 0) return { ...route, users };
-  return { ...route, closed: `its password cannot be used: the ingress takes ${PASSWORD_RULE}` };
+  return {
+    ...route,
+    closed: `its password cannot be used: the ingress takes ${PASSWORD_RULE}. \`htpasswd -nBC 10 USER\` makes such a hash`,
+  };
 }
 
 export function withAllowList<R extends Partial<Route>>(route: R, allow: readonly string[]): R {

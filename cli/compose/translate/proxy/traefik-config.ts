@@ -11,6 +11,11 @@ const STATIC_FILES = ['/etc/traefik', ''].flatMap((directory) =>
   ['yml', 'yaml', 'toml'].map((extension) => `${directory}/traefik.${extension}`),
 );
 
+export const STATIC_SECTIONS: readonly string[] =
+  'accesslog api certificatesresolvers configfile core entrypoints experimental global hostresolver log metrics ocsp pilot ping providers serverstransport spiffe tcpserverstransport tracing'.split(
+    ' ',
+  );
+
 function flatten(value: unknown, key: string): readonly (readonly [string, string])[] {
   if (Array.isArray(value) && !value.some(isObject)) return [[key, value.join()]];
   if (typeof value !== 'object' || value === null)
@@ -60,14 +65,15 @@ export interface TraefikConfig {
 
 export function traefikConfig(input: ProxyInput): TraefikConfig {
   const { environment = {}, entrypoint, command } = input.proxy?.service ?? {};
-  const given = new Map([
-    ...Object.entries(environment)
-      .filter(([name]) => name.startsWith('TRAEFIK_'))
-      .map(
-        ([name, value]) => [name.slice(8).toLowerCase().replaceAll('_', '.'), value ?? ''] as const,
-      ),
-    ...flagsOf([...(entrypoint ?? []), ...(command ?? [])]),
-  ]);
+  const variables = Object.entries(environment)
+    .filter(([name]) => name.startsWith('TRAEFIK_'))
+    .map(
+      ([name, value]) => [name.slice(8).toLowerCase().replaceAll('_', '.'), value ?? ''] as const,
+    )
+    .filter(([key]) => STATIC_SECTIONS.includes(key.split('.')[0]!));
+  const flags = flagsOf([...(entrypoint ?? []), ...(command ?? [])]);
+  // Traefik ignores its variables if it has flags.
+  const given = new Map(flags.length > 0 ? flags : variables);
   const named = given.get('configfile');
   const found = (named === undefined ? STATIC_FILES : [named])
     .map((path) => ({ path, files: proxyFiles(input, path) }))

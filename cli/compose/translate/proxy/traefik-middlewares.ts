@@ -109,11 +109,14 @@ function withRedirect(route: Route, options: Settings, { hosts }: Middlewares): 
   return single.length > 0 || isForOtherHosts ? [...single, route] : closed;
 }
 
-function usersOf(options: Settings, { input }: Middlewares): readonly string[] {
+function withPassword(route: Route, options: Settings, { input }: Middlewares): Route {
   const file = options.get('usersfile');
   const files = file === undefined ? [] : proxyFiles(input, file);
   const lines = files === 'unknown' ? [] : files.flatMap(({ text }) => text.split('\n'));
-  return [...listOf(options.get('users')), ...lines];
+  const guarded = withUsers(route, [...listOf(options.get('users')), ...lines]);
+  return options.get('removeheader') === 'true'
+    ? { ...guarded, requestHeaders: { ...route.requestHeaders, authorization: '' } }
+    : guarded;
 }
 
 function applyOne(
@@ -125,15 +128,18 @@ function applyOne(
   const definition = middlewares.find(name);
   const [type, ...more] = namesIn(definition);
   if (type === undefined)
-    return [{ ...route, closed: `its middleware ${name} is not defined in this project` }];
+    return [
+      {
+        ...route,
+        closed: `its middleware ${name} is not defined in this project, or not in one way`,
+      },
+    ];
   const closed = [{ ...route, closed: `its middleware ${name} (${type}) cannot be translated` }];
   if (more.length > 0 || depth > CHAIN_LIMIT) return closed;
   const options = below(definition, type);
   switch (type) {
     case 'basicauth':
-      return options.has('headerfield')
-        ? closed
-        : [withUsers(route, usersOf(options, middlewares))];
+      return options.has('headerfield') ? closed : [withPassword(route, options, middlewares)];
     case 'ipallowlist':
     case 'ipwhitelist':
       return namesIn(options).includes('ipstrategy')
@@ -153,6 +159,13 @@ function applyOne(
       const isWhole = prefix.replace(/\/$/, '') === route.path.replace(/\/$/, '');
       return isWhole && route.match === 'prefix' ? [{ ...route, rewrite: '/' }] : closed;
     }
+    case 'stripprefixregex':
+      return [
+        {
+          ...route,
+          closed: `its middleware ${name} (${type}) cannot be translated: write a router with PathPrefix and stripPrefix for each prefix`,
+        },
+      ];
     case 'addprefix': {
       const added = `${options.get('prefix')}${route.rewrite ?? route.path}`.replace(/\/?$/, '/');
       return route.match === 'prefix' ? [{ ...route, rewrite: added }] : closed;

@@ -136,6 +136,35 @@ describe('the request metrics of HAProxy', function () {
     assert.deepEqual([responses, errors, unanswered, abandoned.get('default/c')], [3, 1, 1, 1]);
   });
 
+  it('are joined by an access log without queries, which a route or the zone can turn off', async () => {
+    const logged: string[] = [];
+    scene.proxy().onRequests!((service, requests) => {
+      for (const { text, address } of requests.filter((one) => one.text.includes('/logged')))
+        logged.push(`${service}: ${text.replace(/\d+ms/, 'N')} ${address}`);
+    });
+    const site = [
+      ...SHOP,
+      ingress('c', leading({ 'c.org/': 'c' })),
+      ingress('quiet', leading({ 'q.org/': 'b' }), nginx({ 'enable-access-log': 'false' })),
+    ];
+    scene.configure({ 'disable-access-log': 'true' });
+    await scene.serve(...site);
+    await scene.ask('http://x.org/logged/off');
+    scene.configure({});
+    await scene.serve(...site);
+    await scene.ask('http://q.org/logged');
+    await scene.ask('http://x.org/logged?token=secret');
+    await scene.ask(`https://x.org/logged/${'a'.repeat(2_000)}`, { method: 'POST' });
+    await eventually(
+      () => Promise.resolve(logged.length),
+      (count) => count >= 2,
+    );
+    assert.deepEqual(logged, [
+      'default/a: 127.0.0.1 GET x.org/logged 200 N 127.0.0.1',
+      `default/a: 127.0.0.1 POST x.org/logged/${'a'.repeat(292)} 200 N 127.0.0.1`,
+    ]);
+  });
+
   it('count a visitor who closes their HTTP/2 connection as no failure of the pod', async () => {
     const session = connectHttp2(`https://127.0.0.1:${scene.httpsPort}`, {
       rejectUnauthorized: false,

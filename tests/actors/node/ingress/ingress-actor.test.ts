@@ -16,7 +16,7 @@ import { createRingLogger } from '../../../runtime/simulator/ring-logger.ts';
 import { createSimulation } from '../../../runtime/simulator/simulation.ts';
 
 /** One Ingress at a proxy that answers with `next`, in virtual time. */
-function startScene() {
+function startScene(more: Parameters<typeof viewOf>[0] = []) {
   const simulation = createSimulation(1);
   const host = simulation.peer('a');
   const system = createActorSystem({
@@ -54,6 +54,7 @@ function startScene() {
     end: async (drainTimeoutMs = 0) => ok(void scene.drains.push(drainTimeoutMs)),
   };
   const view = viewOf([
+    ...more,
     {
       kind: 'IngressClass',
       object: { metadata: { name: 'skein' }, spec: { controller: 'skein.dev/ingress' } },
@@ -100,6 +101,24 @@ describe('a proxy that has exited', () => {
     scene.end();
     assert.equal(await startsWithin(1_000), 0);
     assert.equal(await startsWithin(10_000), 1);
+  });
+});
+
+describe('the proxy of a machine that has booted', () => {
+  it('stays closed for up to 5 s while it has no path to a ready pod', async () => {
+    const metadata = { name: 'web', namespace: 'default' };
+    const labels = { 'kubernetes.io/service-name': 'web' };
+    const endpoints = [
+      { addresses: ['10.244.1.2'], nodeName: 'b', targetRef: { kind: 'Pod', uid: 'far' } },
+    ];
+    const { startsWithin } = startScene([
+      { kind: 'Service', object: { metadata, spec: { ports: [{ port: 80 }] } } },
+      {
+        kind: 'EndpointSlice',
+        object: { metadata: { ...metadata, labels }, addressType: 'IPv4', endpoints },
+      },
+    ]);
+    assert.deepEqual([await startsWithin(4_900), await startsWithin(200)], [0, 1]);
   });
 });
 

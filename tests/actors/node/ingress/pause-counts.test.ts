@@ -48,6 +48,7 @@ describe('the counts of a pause', () => {
         hasExpired: false,
         backends: ['db'],
         missing: [],
+        cut: [],
         ...status,
       },
     });

@@ -59,7 +59,7 @@ function world(pods: readonly Stored<'Pod'>[], disk: Disk) {
     hasAgeLimit: false,
     remember: ({ uid }) => write(`remembered ${uid}`),
     forget: (uid) => write(`forgot ${uid}`),
-    addEvent: () => write('event'),
+    addLines: () => write('event'),
     waitingBytes: async () => disk.waitingBytes,
     watch: (tell) => {
       arrived = tell;

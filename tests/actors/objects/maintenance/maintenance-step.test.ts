@@ -48,6 +48,7 @@ async function drainWithoutResponses(lost: number): Promise<readonly string[]> {
       podsOf: () => [pod],
       deployment: () => undefined,
       claim: () => undefined,
+      hostsOf: () => [],
       unplaceable: () => [],
       mayMark: () => false,
     }),

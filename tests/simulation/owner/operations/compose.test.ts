@@ -39,6 +39,79 @@ describe('a Compose project on simulated machines', () => {
       },
     ));
 
+  it('takes back a bad release of a service whose replicas share uploads with a worker', () =>
+    runOnSite({ aws: 2 }, async ({ skein, skeinFails, write }) => {
+      const app = { build: '.', restart: 'always', volumes: ['uploads:/uploads'] };
+      const services = { web: { ...app, deploy: { replicas: 2 } }, worker: app };
+      write('compose.yaml', JSON.stringify({ name: 'shop', services, volumes: { uploads: {} } }));
+      await skein('deploy');
+      const webPods = `${POD_NAMES} -l app=web --field-selector status.phase=Running`;
+      const before = (await skein(webPods)).trim().split('\n');
+      write('Dockerfile', 'CMD simulate exit=1 after=10\n');
+      assert.match(
+        await skeinFails('deploy'),
+        /Rolled back to the previous version: (web, worker|worker, web)/,
+      );
+      const after = await skein(webPods);
+      assert.ok(before.length === 2 && before.every((pod) => after.includes(pod)), after);
+    }));
+
+  it('keeps its host name, and leaves a finished task alone, through a drain', () =>
+    runOnSite({ aws: 2 }, async ({ skein, write, database, world }) => {
+      const image = 'registry.test/db:1';
+      const db = { image, restart: 'always', volumes: ['data:/data'] };
+      const seed = { image, command: 'simulate exit=0 after=10', expose: [80] };
+      const project = {
+        name: 'shop',
+        services: { db, seed },
+        volumes: { data: { 'x-skein': { size: '1Gi' } } },
+      };
+      write('compose.yaml', JSON.stringify(project));
+      let starts = 0;
+      for (const { cluster } of world.machines.slice(0, 1))
+        cluster.onContainer((_machine, { state }, { name }) => {
+          if (state === 'running' && /^seed-(?!pull)/.test(name)) starts++;
+        });
+      await skein('deploy');
+      await world.sleep(10);
+      for (const { member } of world.machines) {
+        await skein(`drain ${member.name} --move-volumes`);
+        await skein(`uncordon ${member.name}`);
+        await database.expectWriting();
+        assert.equal(await skein('get pods -l app=db -o jsonpath={.items[*].spec.hostname}'), 'db');
+      }
+      assert.equal(starts, 1);
+    }));
+
+  it('moves as a whole, although a scheduled job that uses a volume runs or is due', () =>
+    runOnSite({ aws: 2 }, async ({ skein, write, database, world }) => {
+      const image = 'registry.test/db:1';
+      const volumes = ['uploads:/uploads'];
+      const small = { 'x-skein': { size: '1Gi' } };
+      const triggers = { schedule: ['* * * * *'] };
+      const project = {
+        name: 'shop',
+        services: {
+          db: { image, restart: 'always', volumes: ['data:/data'] },
+          web: { image, restart: 'always', volumes },
+        },
+        jobs: { report: { image, volumes, triggers, command: 'simulate exit=0 after=40000' } },
+        volumes: { data: small, uploads: small },
+      };
+      write('compose.yaml', JSON.stringify(project));
+      await skein('deploy');
+      for (const isDue of [false, true]) {
+        const machine = database.machine();
+        if (isDue) await skein(`cordon ${machine}`);
+        await world.sleep(isDue ? 120 : 70 - ((world.clock.wallMs() / 1_000) % 60));
+        assert.match(await skein('get pods -l app=report'), isDue ? /Pending/ : /Running/);
+        assert.match(await skein(`drain ${machine} --move-volumes`), /^data, uploads: stopping/m);
+        await skein(`uncordon ${machine}`);
+        await database.expectWriting();
+      }
+      assert.doesNotMatch(await skein('get jobs'), /Failed/);
+    }));
+
   it('runs its database once, whoever scales it', () =>
     runOnSite({ aws: 1 }, async ({ skein, skeinFails, write, database, world }) => {
       await skein('deploy');

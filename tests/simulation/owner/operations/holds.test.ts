@@ -32,7 +32,7 @@ const project = (version: number, db: object = {}, web: object = {}): string =>
         ...web,
       },
     },
-    volumes: { data: { 'x-skein': { size: '1Gi' } } },
+    volumes: { data: { 'x-skein': { size: '1Gi' } }, uploads: { 'x-skein': { size: '1Gi' } } },
   });
 
 interface Visits {
@@ -153,10 +153,39 @@ describe('holds on simulated machines', () => {
       assert.equal((await shop.visit(() => skein('compose stop db'))).longestHoldSeconds, 0);
     }));
 
+  it('cover the reboot of all machines for a site with uploads, on local and on replicated volumes', () =>
+    runOnSite({ aws: 3 }, async (site) => {
+      const { skein, skeinFails, write, database, world } = site;
+      const shop = await deployShop(site);
+      const uploads = { volumes: ['uploads:/uploads'], deploy: { replicas: 2 } };
+      write('compose.yaml', project(0, {}, uploads));
+      assert.match(await skein('deploy'), /replicas of web all run on aws-p\d+.*uploads/);
+      const machinesOfPods = async (): Promise<number> => {
+        await world.sleep(10);
+        const path = '{.items[?(@.status.phase=="Running")].spec.nodeName}';
+        return new Set((await skein(`get pods -o jsonpath=${path}`)).split(' ')).size;
+      };
+      assert.equal(await machinesOfPods(), 1);
+      assert.match(
+        await skeinFails('machines reboot --all'),
+        /shop \(shop.test\): db, web can run only on .*\nNothing was rebooted/,
+      );
+
+      const reboot = async (flags: string): Promise<void> => {
+        const { failed } = await shop.visit(() => skein(`machines reboot --all${flags}`));
+        assert.deepEqual(failed, [], flags);
+        await database.expectWriting();
+        assert.equal(await machinesOfPods(), 1);
+      };
+      await reboot(' --move-volumes');
+      await skein('protect shop --survive machine');
+      await reboot('');
+    }));
+
   it('delay the reboot, upgrade and removal of their coordinator', async () => {
     const release = LATER_RELEASES[0];
     const cases: readonly (readonly [size: number, command: string])[] = [
-      [1, 'machines reboot DB'],
+      [1, 'machines reboot DB --yes'],
       [1, `upgrade apply ${archiveOf(release)}`],
       [3, 'machines remove DB --yes'],
     ];

@@ -8,7 +8,9 @@ describe('simulated machines with a database', () => {
     runOnSite({ aws: 3 }, async ({ skein, skeinFails, machines, world, database }) => {
       await skein('deploy');
       await database.expectWriting();
-      const interrupted = await skeinFails('machines reboot --all', { interruptAfterMs: 3_000 });
+      const interrupted = await skeinFails('machines reboot --all --yes', {
+        interruptAfterMs: 3_000,
+      });
       const [, rest = ''] = /To continue, run: skein (.*)/.exec(interrupted) ?? [];
       assert.doesNotMatch(await skein('get nodes -o json'), /unschedulable|reboot-pending/);
       await world.sleep(30);

@@ -122,7 +122,7 @@ describe('a maintenance', () => {
       site.write('budget.yaml', BUDGET);
       await skein('apply -f budget.yaml');
       const before = bootsOf(site);
-      const reboot = skeinFails(`machines reboot ${node} --timeout 40s`);
+      const reboot = skeinFails(`machines reboot ${node} --yes --timeout 40s`);
       await world.sleep(15);
       assert.match(await skein('status'), new RegExp(`reboot of ${node} .*\\S`));
       assert.match(await reboot, /Timed out: pod shop\/db-.*disruption budget/);
@@ -139,7 +139,7 @@ describe('a maintenance', () => {
       const node = await deployed(site);
       const machine = machines.of(site.member(node));
       machine.refusesReboots = true;
-      assert.match(await skeinFails(`machines reboot ${node}`), /did not reboot/);
+      assert.match(await skeinFails(`machines reboot ${node} --yes`), /did not reboot/);
       machine.refusesReboots = false;
       const before = bootsOf(site);
       await world.sleep(300);
@@ -155,14 +155,17 @@ describe('a maintenance', () => {
       const machine = machines.of(site.member(node));
       const before = bootsOf(site);
       machine.inhibitor = 'APT';
-      assert.match(await skeinFails(`machines reboot ${node} --timeout 40s`), /inhibited by APT/);
+      assert.match(
+        await skeinFails(`machines reboot ${node} --yes --timeout 40s`),
+        /inhibited by APT/,
+      );
       machine.inhibitor = undefined;
       await world.sleep(30);
       assert.deepEqual(bootsOf(site), before);
       machine.inhibitor = 'APT';
       // Longer than one request lasts.
       world.spawn(world.sleep(330).then(() => void (machine.inhibitor = undefined)));
-      assert.match(await skein(`machines reboot ${node}`), /inhibited by APT/);
+      assert.match(await skein(`machines reboot ${node} --yes`), /inhibited by APT/);
       assert.notDeepEqual(bootsOf(site), before);
       await site.database.expectWriting();
     }));
@@ -171,7 +174,7 @@ describe('a maintenance', () => {
     runOnSite({ aws: 2 }, async ({ skein, world }) => {
       const node = world.machines[1]!.member.name;
       await skein(`cordon ${node}`);
-      await skein(`machines reboot ${node}`);
+      await skein(`machines reboot ${node} --yes`);
       assert.match(await skein(`get node ${node}`), /SchedulingDisabled/);
     }));
 
@@ -217,9 +220,9 @@ describe('a maintenance', () => {
       const { skein, world } = site;
       await deployed(site);
       const [, second, third] = world.machines.map(({ member }) => member.name);
-      const first = skein(`machines reboot ${second}`);
+      const first = skein(`machines reboot ${second} --yes`);
       await world.sleep(2);
-      const waited = await skein(`machines reboot ${third}`);
+      const waited = await skein(`machines reboot ${third} --yes`);
       assert.match(waited, new RegExp(`Waiting, because the reboot of ${second} by .* goes first`));
       assert.match(await first, /rebooted/);
       assert.deepEqual(bootsOf(site), [1, 2, 2]);

@@ -136,8 +136,8 @@ const uncordon: PlanOperation = (owner) => {
   };
 };
 
-/** `reboot all`, or `reboot MACHINE` */
-const reboot: PlanOperation = (owner, [word]) => {
+/** `reboot all`, or `reboot MACHINE`. With a further word, volumes move first. */
+const reboot: PlanOperation = (owner, [word, moving]) => {
   const zone = chooseMachine(owner, word)?.zone ?? databaseZone(owner);
   const chosen = installedMachines(owner, zone).filter(
     (machine) => word === 'all' || machine === chooseMachine(owner, word),
@@ -145,7 +145,7 @@ const reboot: PlanOperation = (owner, [word]) => {
   if (chosen.length === 0) return undefined;
   const bootsBefore = chosen.map(({ boots }) => boots());
   return {
-    line: `machines reboot ${namesOf(chosen).join(' ')} ${TIMEOUT_FLAG}${zoneFlag(zone)}`,
+    line: `machines reboot ${namesOf(chosen).join(' ')} ${moving ? '--move-volumes ' : ''}--yes ${TIMEOUT_FLAG}${zoneFlag(zone)}`,
     isPlanned: true,
     reboots: namesOf(chosen),
     isPossible: () =>

@@ -41,12 +41,12 @@ export async function writeTogether(
   const next = await mkdtemp(join(directory, `..${stamp()}.`));
   await chmod(next, 0o755);
   if (uid !== -1 || gid !== -1) await chown(next, uid, gid);
-  for (const { path, content, mode, user } of files) {
+  for (const { path, content, mode, user, group = gid } of files) {
     const at = join(next, path);
     await mkdir(dirname(at), { recursive: true, mode: 0o755 });
     await writeFile(at, content, { mode: 0o600 });
     const reader = uid === -1 ? (user ?? -1) : uid;
-    if (reader !== -1 || gid !== -1) await chown(at, reader, gid);
+    if (reader !== -1 || group !== -1) await chown(at, reader, group);
     await chmod(at, mode);
   }
   await rm(join(directory, NEXT_DATA), { force: true });
