@@ -1,6 +1,6 @@
-// Measures `skein deploy` of examples/compose from a distance, with an image of 300 MB, for this checkout and for 0.4.0.
+// Measures `skein deploy` of examples/compose from a distance, with an image of 300 MB, for this checkout and for 0.5.0.
 //
-//   node dist/tests/bench/deploy.bench.js [--round-trip-ms 50] [--rounds 5] [--only current|0.4.0]
+//   node dist/tests/bench/deploy.bench.js [--round-trip-ms 50] [--rounds 5] [--only current|0.5.0]
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -57,7 +57,7 @@ async function measure(site: Site, archive: string): Promise<Readonly<Record<str
   )!;
   await runOnLaptop(
     site,
-    `skein login ${invitation}; cp -r bin/examples/compose/. .; echo DB_PASSWORD=bench > .env
+    `skein login ${invitation}; cp -r ${process.cwd()}/examples/compose/. .; echo DB_PASSWORD=bench > .env
     head -c 85000000 /dev/urandom > web/assets; sed -i 's/^COPY app.py/COPY assets \\/\\n&/' web/Dockerfile`,
   );
   const endLink = await moveAway(site);
@@ -93,8 +93,8 @@ async function measure(site: Site, archive: string): Promise<Readonly<Record<str
 }
 
 const figures: Record<string, unknown> = {};
-for (const name of options.only === undefined ? ['current', '0.4.0'] : [options.only]) {
-  const archive = await (name === '0.4.0' ? releasedArchive(name) : currentArchive());
+for (const name of options.only === undefined ? ['current', '0.5.0'] : [options.only]) {
+  const archive = await (name === '0.5.0' ? releasedArchive(name) : currentArchive());
   const site = await startSite(MACHINES, [archive]);
   try {
     figures[name] = await measure(site, archive);
