@@ -94,8 +94,8 @@ async function nat(start: Start): Promise<void> {
 async function failover(start: Start): Promise<void> {
   let paris = await start('b', ['--zone=paris']);
   let aws = await start('d', joining(PUBLIC_ADDRESS.b), await tokenFor(paris, 'aws'));
-  await must(paris, 'spread', 'shop');
   const office = await start('a', joining(PUBLIC_ADDRESS.b), await tokenFor(paris, 'office'));
+  await must(paris, 'spread', 'shop');
   await untilAllowed(paris, 'get', 'pods', '-n', 'shop', '--zone', 'office');
   await untilAllowed(office, 'create', 'configmap', 'from-office', '-n', 'shop');
 
