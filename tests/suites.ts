@@ -54,6 +54,7 @@ export const PARTS: readonly Part[] = [
       'e2e/single-writers',
       'actors/node/routing/pod-network/pod-network',
       'clients/beside-kubectl',
+      'containerd/rollout-calls',
     ],
   },
   {
@@ -62,6 +63,7 @@ export const PARTS: readonly Part[] = [
     jobs: 2,
     patterns: [
       'simulation/simulation',
+      'simulation/failed-seeds',
       'simulation/mesh/mesh',
       'simulation/zone/zone',
       'simulation/zones/zones',
@@ -124,7 +126,7 @@ export const PARTS: readonly Part[] = [
     patterns: [
       'clients/*',
       // These only compute, and so fill the time in which the other batches wait.
-      ['simulation/failed-seeds', 'simulation/short-storms'],
+      'simulation/short-storms',
       'simulation/*',
       'e2e/upgrade',
       'e2e/released-data',
@@ -246,7 +248,7 @@ export const PARTS: readonly Part[] = [
     isBackground: true,
     jobs: 2,
     patterns: [
-      'simulation/owner/owner',
+      'simulation/owner/operations/*',
       'simulation/owner/*',
       'simulation/geo/*',
       'simulation/spread/*',

@@ -1,4 +1,4 @@
-// Shrunk sequences of the simulated owner that once failed. CI replays all of them.
+// Shrunk sequences of the simulated owner that once failed. CI replays the short ones, and the long suite the others.
 
 export interface KeptSequence {
   readonly sequence: string;
@@ -262,3 +262,9 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
     found: 'a former primary zone starts a writer while it replays its log after a power cut',
   },
 ];
+
+const SHORT_STEPS = 10;
+
+/** Further machines and steps make a sequence several times as costly. */
+export const isCostly = ({ sequence }: KeptSequence): boolean =>
+  sequence.includes('machines=') || sequence.split(';').length > SHORT_STEPS;

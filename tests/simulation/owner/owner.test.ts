@@ -4,14 +4,14 @@ import assert from 'node:assert/strict';
 import { askedSeed } from '../../seeds.ts';
 import { expectPass } from './expect-pass.ts';
 import { generateSequence } from './generator.ts';
-import { KEPT_SEQUENCES } from './kept-sequences.ts';
+import { KEPT_SEQUENCES, isCostly } from './kept-sequences.ts';
 import { runSequence } from './run-sequence.ts';
 import { parseSequence } from './sequence.ts';
 
 const SEED_COUNT = 2;
 
 describe('the simulated owner', () => {
-  for (const { sequence, found } of KEPT_SEQUENCES)
+  for (const { sequence, found } of KEPT_SEQUENCES.filter((one) => !isCostly(one)))
     it(`does not find that ${found}`, () => expectPass(parseSequence(sequence)));
 
   const first = askedSeed ?? 1;

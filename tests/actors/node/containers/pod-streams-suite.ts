@@ -347,12 +347,21 @@ export function describePodStreams(
         stdinOnce: true,
       });
       const session = await attach(target);
-      const output = Promise.all([text(session.stdout), text(session.stderr)]);
+      let hasJoined = false;
+      void shown(session, /got ping/).then(() => (hasJoined = true));
+      const errors = text(session.stderr);
+      // An engine joins the output a moment after the input.
+      await harness.until(async () => {
+        session.stdin.write('ping\n');
+        return hasJoined;
+      });
+      const output = shown(session, /got one\ngot two\n$/);
       session.stdin.write('one\n');
       // stdinOnce: the input of the container ends with this one.
       session.stdin.end('two\n');
       assert.equal(valueOf(await session.exited), 0);
-      assert.deepEqual(await output, ['got one\ngot two\n', 'bad\nbad\n']);
+      await output;
+      assert.match(await errors, /^(bad\n){2,}$/);
       await untilExited(target.id);
       assert.match(await read(target, {}), /got one\n[^]*got two\n/);
     });
