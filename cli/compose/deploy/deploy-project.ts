@@ -163,8 +163,8 @@ export async function deployProject(
   // The lock covers the upload, because the end of another deployment unloads the images that nothing uses yet.
   return withProjectLock(unlocked, terminal, async ({ objects, origin, setOrigin }) => {
     objects.prefetch();
-    const variables = await checkVariables({ objects, terminal }, project, { isPreview: false });
-    const [translate, architectures] = await Promise.all([
+    const [variables, translate, architectures] = await Promise.all([
+      checkVariables({ objects, terminal }, project, { isPreview: false }),
       clusterTranslator({ objects, terminal }, project, recreatedBy(options), storeNameKey),
       architecturesOf(objects, draft.zones.length > 0),
     ]);
@@ -180,10 +180,8 @@ export async function deployProject(
     const { plan, reruns, steps } = await showPlan(objects, app, request, terminal);
     const { directory } = project;
     if (!options.removesOrphans) await confirmRemoval(plan, app, { origin, directory }, terminal);
-    const replaced = replacedVolumes(app, plan).filter(
-      ({ next }) => next !== undefined || !options.deletesVolumes,
-    );
-    if (!options.allowsEmptyVolumes) await confirmEmptyVolumes(replaced, terminal);
+    if (!options.allowsEmptyVolumes)
+      await confirmEmptyVolumes(replacedVolumes(app, plan), terminal);
     await confirmRestarts(doubtfulRestarts(app, { ...request, plan, reruns }), terminal);
     await confirmErasure({ ...objects, terminal }, claimsAmong(objects, plan.obsolete));
     const rollout = { objects, app, plan, reruns, terminal, timeoutMs };

@@ -142,7 +142,5 @@ export const pullProgressOf = (pod: Pod | undefined): readonly string[] =>
   (pod?.status?.containerStatuses ?? []).flatMap(({ state }) => {
     const { reason, message } = state?.waiting ?? {};
     const isStarting = reason === 'ContainerCreating' || reason === 'PodInitializing';
-    // A new claim is bound a moment after its first pod is placed.
-    const isNews = message?.endsWith('is not bound to a volume yet') === false;
-    return isStarting && isNews ? visible(message) : [];
+    return isStarting && message !== undefined ? visible(message) : [];
   });

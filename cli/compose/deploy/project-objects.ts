@@ -95,9 +95,10 @@ export async function openProject(
       return await throughOutage(client, interrupted, () => applyManifest(client, placed, options));
     } catch (error) {
       const { exitCode, message, status } = asFailure(error);
-      const remedy = message.includes('less than status.capacity')
-        ? `. A volume cannot shrink: set its x-skein.size to what \`skein get pvc -n ${namespace}\` shows.`
-        : '';
+      const remedy =
+        status?.fields?.includes('spec.resources.requests.storage') === true
+          ? `. A volume cannot shrink: set its x-skein.size to what \`skein get pvc -n ${namespace}\` shows.`
+          : '';
       throw new CommandFailure(exitCode, `${name}: ${message}${remedy}`, status, error);
     }
   };

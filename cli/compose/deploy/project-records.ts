@@ -13,7 +13,7 @@ const kindOf = (type: string | undefined): string =>
 const encodingOf = (kind: string): BufferEncoding => (kind === 'Secret' ? 'base64' : 'utf8');
 
 export const recordMetadata = (
-  { project, namespace }: ProjectObjects,
+  { project, namespace }: Pick<ProjectObjects, 'project' | 'namespace'>,
   type: RecordType,
   suffix: string = type,
 ): KubeObject['metadata'] => ({
@@ -22,7 +22,7 @@ export const recordMetadata = (
   labels: { ...selectorOf(project), [RECORD_LABEL]: type },
 });
 
-function parseRecord({ kind, data }: KubeObject): readonly unknown[] {
+export function parseRecord({ kind, data }: KubeObject): readonly unknown[] {
   try {
     const { record } = data as { readonly record: string };
     return [JSON.parse(Buffer.from(record, encodingOf(kind)).toString())];

@@ -48,9 +48,12 @@ import { warningLine } from '../../shell/warnings.ts';
 import { awaitOldRequests } from './old-requests.ts';
 import { resumeStopped, stopForStep } from './pre-start.ts';
 import { ZONE_ANNOTATION } from '../../client/zones/zone-choice.ts';
+import { hasCondition } from '../../client/common-fields.ts';
 
 /** After this long, a wait for a task that may never end says so. */
 const QUIET_WAIT_MS = 30_000;
+/** A new claim is bound a moment after its first pod is placed, so a mount that fails is no news before this. */
+const MOUNT_WAIT_MS = 10_000;
 /** A zone routes to a pod of another zone a moment after that pod is reported ready, and no object shows when. */
 const ZONE_ROUTES_MS = 2_000;
 
@@ -124,7 +127,6 @@ async function observe(rollout: Rollout, service: AppService, tracked: Tracked):
     rollout.objects.get(wanted.kind, wanted.metadata.name),
     newPodsOf(rollout, service),
   ]);
-  for (const line of pods.flatMap(pullProgressOf).slice(0, 1)) rollout.objects.client.note(line);
   const own = tracked.get(name)!;
   const nowMs = rollout.objects.client.clock.monotonicMs();
   if (workload === undefined || revisionOf(workload) !== revisionOf(wanted)) {
@@ -139,6 +141,10 @@ async function observe(rollout: Rollout, service: AppService, tracked: Tracked):
   const lost = milestone === own.milestone ? undefined : pods.find(isOnLostMachine);
   if (milestone !== own.milestone) Object.assign(own, { milestone, sinceMs: nowMs });
   const stateAgeMs = nowMs - own.sinceMs;
+  const telling = pods.filter(
+    (pod) => hasCondition(pod, 'PodReadyToStartContainers') || stateAgeMs > MOUNT_WAIT_MS,
+  );
+  for (const line of telling.flatMap(pullProgressOf).slice(0, 1)) rollout.objects.client.note(line);
   const arePodsNew = isChanged(rollout.plan, wanted) || rollout.reruns.has(name);
   own.isNewAcrossZones =
     arePodsNew &&

@@ -5,7 +5,12 @@ import { hostname } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { isForbidden, refused } from '../../shell/failure.ts';
 import type { ProjectContext, ProjectObjects } from '../deploy/project-objects.ts';
-import { readRecords, recordMetadata, writeRecord } from '../deploy/project-records.ts';
+import {
+  readRecords,
+  recordMetadata,
+  writeRecord,
+  parseRecord,
+} from '../deploy/project-records.ts';
 import type { ComposeProject } from '../project.ts';
 import {
   localChanges,
@@ -18,6 +23,9 @@ import {
 } from './variable-changes.ts';
 import { agoText } from '../../shell/ages.ts';
 import { confirm } from '../../shell/confirmation.ts';
+import type { Client } from '../../client/client.ts';
+import type { KubeObject } from '../translate/context.ts';
+import { throughOutage } from '../../client/waiting.ts';
 
 export const readVariables = async (objects: ProjectObjects): Promise<StoredVariables> =>
   (await readRecords<StoredVariables>(objects, 'variables'))[0] ?? {};
@@ -92,9 +100,18 @@ export async function checkVariables(
   return changes;
 }
 
-/** For a command that can do without them: a viewer may not read Secrets. */
-export const readVariablesIfAllowed = (objects: ProjectObjects): Promise<StoredVariables> =>
-  readVariables(objects).catch((error: unknown) => {
+/** Needs no discovery, and so no round trip of its own. For a command that can do without them: a viewer may not read Secrets. */
+export async function readVariablesIfAllowed(
+  client: Client,
+  interrupted: AbortSignal,
+  target: Pick<ProjectObjects, 'project' | 'namespace'>,
+): Promise<StoredVariables> {
+  const { name } = recordMetadata(target, 'variables');
+  const secret = await throughOutage(client, interrupted, () =>
+    client.api.secrets(target.namespace).find(name),
+  ).catch((error: unknown) => {
     if (!isForbidden(error)) throw error;
-    return {};
   });
+  const [stored] = secret ? parseRecord({ ...secret, kind: 'Secret' } as KubeObject) : [];
+  return (stored ?? {}) as StoredVariables;
+}
