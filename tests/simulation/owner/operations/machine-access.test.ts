@@ -107,7 +107,10 @@ describe('access to the machines', () => {
       await skein(
         'create clusterrolebinding reviewer --clusterrole system:auth-delegator --serviceaccount other:metrics',
       );
+      // As Longhorn's account for support bundles, it may write anywhere, and has no pod.
+      await skein('create clusterrolebinding idle --clusterrole edit --serviceaccount first:idle');
       assert.doesNotMatch(await skein(raise('first')), /other:metrics/);
+      await skein('delete clusterrolebinding idle');
 
       await skein('user invite ben --role edit -n operator');
       assert.match(await skeinFails(raise('second')), /operator:robot may have written/);
