@@ -52,7 +52,7 @@ import { hasCondition } from '../../client/common-fields.ts';
 
 /** After this long, a wait for a task that may never end says so. */
 const QUIET_WAIT_MS = 30_000;
-/** A new claim is bound a moment after its first pod is placed, so a mount that fails is no news before this. */
+/** A new claim is bound a moment after its first pod is scheduled, so a failed mount is not shown before this. */
 const MOUNT_WAIT_MS = 10_000;
 /** A zone routes to a pod of another zone a moment after that pod is reported ready, and no object shows when. */
 const ZONE_ROUTES_MS = 2_000;
