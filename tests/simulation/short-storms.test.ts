@@ -1,4 +1,4 @@
-// A short storm in each simulator, beside those of `failed-seeds.test.ts`. `npm run test:long -- simulation` runs more seeds and larger clusters.
+// A short storm in each simulator. `npm run test:long -- simulation` runs more seeds and larger clusters.
 
 import { deepEqual, ok } from 'node:assert/strict';
 import { runMesh } from './mesh/run.ts';
@@ -7,8 +7,15 @@ import { failedZoneSeeds } from './zone/failed-zone-seeds.ts';
 import { formatZoneFailure } from './zone/report.ts';
 import { runZone } from './zone/scenario.ts';
 import { runZones } from './zones/zone-scenario.ts';
+import { failedSeeds } from './failed-seeds.ts';
+import { weather } from './weather.ts';
 
 describe('a short storm', () => {
+  it('is weathered by a whole cluster, with the seed that has failed last', async () => {
+    const { found: _found, ...options } = failedSeeds.at(-1)!;
+    await weather(options);
+  });
+
   it('breaks no promise of the Raft log, with any seed that once did', async () => {
     for (const { seed } of failedZoneSeeds) {
       const report = await runZone({ seed });

@@ -265,6 +265,17 @@ export const KEPT_SEQUENCES: readonly KeptSequence[] = [
 
 const SHORT_STEPS = 10;
 
-/** Further machines and steps make a sequence several times as costly. */
-export const isCostly = ({ sequence }: KeptSequence): boolean =>
-  sequence.includes('machines=') || sequence.split(';').length > SHORT_STEPS;
+const stepsOf = ({ sequence }: KeptSequence): readonly string[] =>
+  sequence
+    .slice(sequence.indexOf(':') + 1)
+    .split(';')
+    .map((step) => step.trim().split(' ')[0]!);
+
+/** Further machines and steps make a sequence several times as costly. CI still replays one for each kind of step. */
+export function isCostly(kept: KeptSequence): boolean {
+  const isLong = (one: KeptSequence): boolean =>
+    one.sequence.includes('machines=') || stepsOf(one).length > SHORT_STEPS;
+  const earlier = KEPT_SEQUENCES.slice(0, KEPT_SEQUENCES.indexOf(kept));
+  const covered = [...earlier, ...KEPT_SEQUENCES.filter((one) => !isLong(one))].flatMap(stepsOf);
+  return isLong(kept) && stepsOf(kept).every((step) => covered.includes(step));
+}
